@@ -15,3 +15,4 @@ vcp_embed(shared_files HEADER_IN base NAMESPACE vcp::cli TYPE SharedFile
 vcp_program(vcp FOLDERS . LINKS vcp::circom vcp::client vcp::config vcp::log vcp::node vcp::terminal vcp::wasm
                                 vcp::rounds vcp::wasm2r1cs vcp::zk CLI11::CLI11 nlohmann_json::nlohmann_json
                                 spdlog::spdlog vcp_bundler_files vcp_shared_files)
+vcp_parts_run_rarely(vcp exec/ commands/exec)

@@ -146,6 +146,7 @@ int main(int argc, char** argv) {
   Commands commands;
   const vcp::cli::Group root{app, commands};
   vcp::cli::add_submit(root);
+  vcp::cli::add_exec(root, settings);
   vcp::cli::add_run(root, compiler);
   vcp::cli::add_sets(root);
   vcp::cli::add_models(root);

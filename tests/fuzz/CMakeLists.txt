@@ -45,6 +45,8 @@ vcp_fuzz(model_outline cli/model_outline.cpp "${CMAKE_SOURCE_DIR}/src/cli/models
 vcp_fuzz(export_folder cli/export_folder.cpp "${CMAKE_SOURCE_DIR}/src/cli/exports/manifest.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/exports/claims.cpp" "${CMAKE_SOURCE_DIR}/src/cli/base/json/exact.cpp"
          LINKS vcp::log vcp::model vcp::terminal nlohmann_json::nlohmann_json)
+vcp_fuzz(exec_journal cli/exec_journal.cpp "${CMAKE_SOURCE_DIR}/src/cli/exec/journal.cpp"
+         "${CMAKE_SOURCE_DIR}/src/cli/exec/path_rules.cpp" LINKS vcp::base)
 vcp_fuzz(frames cli/frames.cpp "${CMAKE_SOURCE_DIR}/src/cli/sets/frames.cpp" LINKS vcp::base)
 vcp_fuzz(squeue squeue.cpp "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_jobs.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_limits.cpp" LINKS vcp::base)
@@ -57,7 +59,7 @@ vcp_fuzz(authority_keys authority_keys.cpp "${authority}/authority_keys.cpp"
          LINKS vcp::client vcp::http vcp::log fmt::fmt OpenSSL::Crypto)
 
 if(TARGET fuzz_http)
-  foreach(name csv export_folder frames model_outline placeholders python_imports result_record squeue)
+  foreach(name csv exec_journal export_folder frames model_outline placeholders python_imports result_record squeue)
     target_include_directories(fuzz_${name} PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")
   endforeach()
   target_include_directories(fuzz_mesh_identity PRIVATE "${CMAKE_SOURCE_DIR}/src/server")

@@ -141,6 +141,14 @@ struct TaskSettings {
   void describe(auto visit) { visit("limits", limits); }
 };
 
+struct TaskOrigin {
+  std::string module_id;
+  std::vector<std::string> argv;
+  std::string created_at;
+  void describe(auto visit) { visit("module_id", module_id, "argv", argv, "created_at", created_at);
+    }
+};
+
 struct TaskPage {
   std::optional<std::vector<TaskInfo>> items;
   std::string next_cursor;

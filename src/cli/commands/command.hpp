@@ -119,6 +119,7 @@ using CommonHandler = std::function<Result<Exit>(Session&, const CommonArguments
 
 // Each function declares its commands in the group that its first parameter names.
 void add_submit(const Group& root);
+void add_exec(const Group& root, const ConnectionSettings& settings);
 void add_run(const Group& root, const wasm::CompilerProgram& compiler);
 void add_sets(const Group& root);
 void add_models(const Group& root);

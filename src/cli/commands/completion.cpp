@@ -56,16 +56,18 @@ class Position {
   explicit Position(CLI::App& app) { enter(app); }
 
   void pass(const std::string& word) {
-    if (word == "=") return;
+    if (word == "=" || is_in_program_arguments_) return;
     if (option_ != nullptr) return give(word);
     if (word.starts_with("-") && word.size() > 1) return pass_flag(word);
     for (CLI::App* verb : app_->get_subcommands([](CLI::App*) { return true; })) {
       if (verb->check_name(word)) return enter(*verb);
     }
     if (!arguments_.empty()) arguments_.pop_back();
+    is_in_program_arguments_ = app_->get_positionals_at_end();
   }
 
   std::vector<Candidate> complete(const std::string& word, const ListIds& list) const {
+    if (is_in_program_arguments_) return {};
     const std::string typed = word == "=" ? "" : word;
     std::vector<Candidate> found;
     if (option_ != nullptr) {
@@ -139,6 +141,7 @@ class Position {
   CLI::App* app_ = nullptr;
   std::vector<CLI::Option*> arguments_;  ///< remaining positional arguments, in reverse order
   CLI::Option* option_ = nullptr;        ///< the option that is waiting for its value, if any
+  bool is_in_program_arguments_ = false;
 };
 
 }  // namespace

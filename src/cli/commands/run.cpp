@@ -133,7 +133,7 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const RunArguments& a
     VCP_TRY(delivers ? copy_files(outcome, results) : results.finish(EarlierResults::keep));
     const bool is_empty = !outcome.files || outcome.files->count() == 0;
     if (is_empty && arguments.scratch_mb && outcome.status == RunStatus::ok) {
-      print_warning(kNoFilesKept);
+      warn_of_no_kept_files();
     }
   }
   if (outcome.status == RunStatus::ok) {

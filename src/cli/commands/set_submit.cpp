@@ -13,10 +13,12 @@
 #include "sets/job_repair.hpp"
 #include "sets/set_results.hpp"
 #include "sets/set_waiting.hpp"
+#include "sweep/kept_files.hpp"
 #include "sweep/sweep.hpp"
 #include "sweep/sweep_checks.hpp"
 #include "sweep/sweep_paths.hpp"
 #include "sweep/sweep_submitter.hpp"
+#include "tasks/advice.hpp"
 #include "tasks/scripts/packages.hpp"
 #include "tasks/task_files.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -89,8 +91,10 @@ void find_paths(SweepArguments& arguments, SweepPaths& paths) {
   arguments.reads_folder =
       !arguments.folder.empty() && pattern.input.empty() && pattern.inputs.empty();
   if (arguments.reads_folder) pattern.input = "{file}";
+  if (!arguments.keep_files.empty()) arguments.target.folder = arguments.keep_files;
   if (!arguments.no_wait) {
-    paths.check_output("out", arguments.target.folder);
+    paths.check_output(arguments.keep_files.empty() ? "out" : "keep_files",
+                       arguments.target.folder);
     paths.check_output("csv", arguments.target.csv);
   } else if (!arguments.target.folder.empty() || !arguments.target.csv.empty()) {
     print_warning("with --no-wait nothing is written; `vcp sets output` takes --out and --csv");
@@ -108,12 +112,16 @@ Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, Swe
   if (arguments.target.repair) VCP_TRY(repair_job(session, {set}));
   const auto exit = wait_for_set(session, set);
   VCP_TRY(exit);
-  const bool may_want_out = !arguments.file.empty() && !arguments.target.folder.empty();
+  const bool may_want_out = arguments.keep_files.empty() && !arguments.target.folder.empty();
   // With scratch space, a program that writes its result elsewhere does not even fail.
   const bool may_have_written = *exit == Exit::failure || arguments.pattern.scratch_mb;
   if (may_have_written && may_want_out && !arguments.pattern.out_mb &&
       !arguments.pattern.segments) {
-    print_warning("the tasks had no /out; if the program writes files, add --out-mb N");
+    print_warning("the tasks had no /out; if the program writes files, add --out-mb N; " +
+                  std::string(kWorkingFolderAdvice));
+  }
+  for (const auto& [name, value] : all.at(0)) {
+    if (!uses_placeholder(arguments.pattern, name)) arguments.target.unused_parameters.insert(name);
   }
   arguments.target.inputs = std::move(submitted.sources);
   if (const auto collected = collect(session, set, arguments.target); !collected) {
@@ -170,6 +178,9 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments, Wai
     if (arguments.no_wait) return usage_error(kRepairNeedsWaiting);
     VCP_TRY(check_support_for_repair(session, "submitted"));
   }
+  if (!arguments.keep_files.empty() && !arguments.target.folder.empty()) {
+    return usage_error("--keep-files names the folder for the results, so leave out --out");
+  }
   find_paths(arguments, paths);
   VCP_TRY_ASSIGN(const auto all,
                  combine(arguments, std::move(*parameters), app.count("--count") > 0));
@@ -225,6 +236,7 @@ void add_set_submit(const Group& sets) {
   declare_packages(*verb, arguments->packages);
   begin_options(*verb, "Results");
   declare(*verb, arguments->target);
+  declare_keep_files(*verb, arguments->keep_files);
   declare_exit_codes(*verb, arguments->target);
   verb->add_flag("--no-wait", arguments->no_wait, "print the set's id and exit");
   declare_options(*verb, arguments->pattern);

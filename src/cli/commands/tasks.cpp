@@ -180,7 +180,7 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
   VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, arguments.path()));
   ResultFolder folder(arguments.file);
   const Result<> fetched = fetch_files(session, task, folder);
-  if (fetched && may_have_lost_files(session, task)) print_warning(kNoFilesKept);
+  if (fetched && may_have_lost_files(session, task)) warn_of_no_kept_files();
   // Keep earlier results, so that the files of several tasks can be collected in one folder.
   return to_exit(fetched ? folder.finish(EarlierResults::keep) : fetched);
 }

@@ -19,6 +19,7 @@
 #include "base/signal_callback.hpp"
 #include "creation.hpp"
 #include "job_repair.hpp"
+#include "replicates.hpp"
 #include "tasks/advice.hpp"
 #include "tasks/results/result_files.hpp"
 #include "tasks/task_log.hpp"
@@ -181,7 +182,10 @@ std::size_t index_digits(std::uint64_t count) {
 bool repeat_warning(const TaskInfo& task) {
   const std::string line = last_log_line(task);
   const auto warning = discarded_result_warning(line);
-  if (warning) print_warning("task " + task.task_id + ": " + std::string(*warning));
+  if (warning) {
+    print_warning("task " + task.task_id + ": " + std::string(*warning) + "; " +
+                  kWorkingFolderAdvice);
+  }
   return warning.has_value();
 }
 
@@ -243,8 +247,7 @@ Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const 
   };
   VCP_TRY_ASSIGN(const std::uint64_t completed, read_items(write));
   if (!has_results && first_completed && may_have_lost_files(session, *first_completed)) {
-    print_warning(std::string(kNoFilesKept) +
-                  (keeps_files(*first_completed) ? "" : ", and set out_mb"));
+    warn_of_no_kept_files(keeps_files(*first_completed) ? "" : ", and set out_mb");
   }
   VCP_TRY_ASSIGN(const std::string index, table.take_text());
   VCP_TRY(folder.write_file(kIndexFile, index));
@@ -289,8 +292,7 @@ void declare(CLI::App& app, SetTarget& target) {
                              "a JSON object get columns")
                   ->type_name("FILE");
   app.add_option("-o,--out", target.folder,
-                 "write the outputs to this folder, with the files of tasks that were submitted "
-                 "with --out-mb")
+                 "write the outputs to this folder, with the files that the tasks have kept")
       ->type_name("FOLDER")
       ->excludes(csv);
   app.add_flag("--raw", target.raw,
@@ -332,13 +334,18 @@ Result<std::uint64_t> collect(Session& session, const std::string& set, const Se
   const std::string status = prints && info.failed == 0 ? "completed" : "";
   bool has_warned = false;
   bool has_warned_of_memory = false;
+  bool has_warned_of_replicates = false;
   const ReadItems read_items = [&](const VisitItem& write) {
-    return for_each_item(session, job, set, status, [&](const SetItem& item) -> Result<> {
+    EqualReplicates replicates(target.unused_parameters);
+    auto completed = for_each_item(session, job, set, status, [&](const SetItem& item) -> Result<> {
       if (observe) VCP_TRY(observe(item));
       has_warned = has_warned || repeat_warning(item.task);
       has_warned_of_memory = has_warned_of_memory || warn_of_refused_memory(item.task);
+      replicates.add(item);
       return write(item);
     });
+    has_warned_of_replicates = has_warned_of_replicates || replicates.warn();
+    return completed;
   };
   Result<std::uint64_t> written = 0;
   if (prints) written = read_items(print_output);

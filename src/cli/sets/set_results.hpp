@@ -24,7 +24,8 @@ struct SetTarget {
   bool raw = false;         ///< leave table cells unchanged, even if they look like formulas
   bool exit_codes = false;  ///< add the column `exit_code` to tables
   bool repair = false;      ///< the caller repairs the set first, so any doubt is an error
-  std::set<std::string> inputs = {};  ///< the set's input files, which are never removed
+  std::set<std::string> inputs = {};             ///< the set's input files, which are never removed
+  std::set<std::string> unused_parameters = {};  ///< only the submitter knows these
 };
 
 void declare(CLI::App& app, SetTarget& target);
@@ -37,8 +38,8 @@ void declare_exit_codes(CLI::App& app, SetTarget& target);
 
 /// Writes the outputs of a set's completed tasks, or of their items, to `target`. Removes the
 /// results of an earlier run from the folder only if the set has ended, and at least one has
-/// completed. `observe` sees each item too. Warns of results that are in doubt. Returns how many
-/// have completed.
+/// completed. `observe` sees each item too. Warns of results that are in doubt, and of equal
+/// replicates. Returns how many have completed.
 [[nodiscard]] Result<std::uint64_t> collect(Session& session, const std::string& set,
                                             const SetTarget& target, const VisitItem& observe = {});
 

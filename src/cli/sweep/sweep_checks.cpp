@@ -36,8 +36,8 @@ std::string flag_named(std::string name) {
 
 /// Warns about placeholders in the settings that are the same for all tasks.
 void warn_about_fixed_settings(const CLI::App& app, const Parameters& parameters) {
-  constexpr std::array<const char*, 7> kFixed{"program", "out",   "csv",   "name",
-                                              "tag",     "label", "region"};
+  constexpr std::array<const char*, 8> kFixed{"program", "out",   "csv",    "name",
+                                              "tag",     "label", "region", "keep-files"};
   for (const std::string setting : kFixed) {
     for (const std::string& value : app.get_option("--" + setting)->results()) {
       const std::vector<std::string> names = find_placeholders(value, parameters).names;

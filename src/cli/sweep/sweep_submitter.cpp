@@ -10,6 +10,7 @@
 #include "api/responses.hpp"
 #include "base/files/files.hpp"
 #include "base/output/warning.hpp"
+#include "kept_files.hpp"
 #include "sets/creation.hpp"
 #include "sweep_checks.hpp"
 #include "sweep_files.hpp"
@@ -111,6 +112,7 @@ class SweepSubmitter {
   Result<std::string> submit() {
     VCP_TRY_ASSIGN(const auto module, find_module(session_, arguments_.pattern.module));
     module_id_ = module.module_id;
+    if (!arguments_.keep_files.empty()) VCP_TRY(ask_to_keep_files(session_, module_id_, pattern_));
     if (!has_twins_) warn_about_shared_seed(arguments_.pattern, module, count_, arguments_.count);
     warn_about_shared_clock(arguments_.pattern, module, arguments_.count);
     sources_.merge(sources_of(files_.shared(), arguments_.table));

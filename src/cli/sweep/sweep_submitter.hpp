@@ -24,6 +24,7 @@ struct SweepArguments {
   std::string folder;
   bool reads_folder = false;  ///< whether each task's input is its file in `folder`
   std::uint64_t count = 1;
+  std::string keep_files;  ///< the folder for the results, if the working folders are kept
   SetTarget target;
   bool no_wait = false;
 };

@@ -53,6 +53,8 @@ std::string advice_on_log(std::string_view log) {
   if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
     return "; write results under /out, and for temporary files use --scratch-mb";
   }
+  // Modules from vcp-build name this flag when they have no place to write.
+  if (exception.contains("needs --out")) return std::string("; ") + kWorkingFolderAdvice;
   if (exception.contains("MemoryError")) return listed_advice("memory_limit");
   if (exception.contains("/dev/null")) return "; for /dev/null, use --dev-null";
   for (const Interpreter& interpreter : interpreters()) {

@@ -10,6 +10,11 @@
 
 namespace vcp::cli {
 
+/// Ends the messages about files that a program could not write, or that were discarded.
+inline constexpr const char* kWorkingFolderAdvice =
+    "to keep what a program from vcp-build writes into its working folder, use `vcp exec`, or "
+    "--keep-files FOLDER in a sweep";
+
 /// The warning for a program that has succeeded although it was refused memory.
 inline constexpr std::string_view kMemoryRefused =
     "the program was refused memory and went on, which may have changed its result; to allow more, "

@@ -13,6 +13,7 @@
 #include "run_segments.hpp"
 #include "task_log.hpp"
 #include "tasks/results/result_files.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
 #include "waiting.hpp"
@@ -30,11 +31,17 @@ Result<Exit> write_output(Session& session, const TaskInfo& task) {
 Result<> write_results(Session& session, const TaskInfo& task, ResultFolder& folder) {
   const bool completed = is_completed(task);
   if (!keeps_files(task)) {
-    if (completed) print_warning("--out: the task has no files: they are kept only with --out-mb");
+    if (completed) {
+      print_warning("--out: the task has no files: they are kept only with --out-mb; " +
+                    std::string(kWorkingFolderAdvice));
+    }
     return folder.finish(EarlierResults::keep);
   }
   VCP_TRY(fetch_files(session, task, folder));
-  if (may_have_lost_files(session, task)) print_warning(kNoFilesKept);
+  if (may_have_lost_files(session, task)) warn_of_no_kept_files();
+  if (discarded_result_warning(last_log_line(task))) {
+    std::cerr << "vcp: " << kWorkingFolderAdvice << '\n';
+  }
   return folder.finish(completed ? EarlierResults::remove : EarlierResults::keep);
 }
 

@@ -31,8 +31,9 @@ class Arrangement {
   Result<Texts> arrange(const Texts& arguments) {
     for (auto next = arguments.begin(); next != arguments.end(); ++next) {
       Result<> taken;
-      if (*next == "--") {
-        while (taken && ++next != arguments.end()) taken = take_argument(*next);
+      if (*next == "--" || (app_->get_positionals_at_end() && !last_.empty())) {
+        if (*next == "--") ++next;
+        while (taken && next != arguments.end()) taken = take_argument(*next++);
         VCP_TRY(taken);
         break;
       }

@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import re
+import signal
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -85,7 +86,7 @@ def test_a_set_may_change_its_size_and_shape(sweep: Write, out: Path) -> None:
     sweep(11)
     assert "warning" not in sweep(3)
     assert names(out) == {"0", "1", "2", "index.csv"}
-    assert "warning" not in sweep(2, files=True)
+    assert "warning: out" not in sweep(2, files=True)
     assert names(out) == {"0", "1", "0.stdout", "1.stdout", "index.csv"}
     assert "warning" not in sweep(1)
     assert names(out) == {"0", "index.csv"} and (out / "0").read_text() == "0"
@@ -186,6 +187,22 @@ def test_only_what_a_killed_run_left_is_removed(write: Write, out: Path, tmp_pat
         os.close(busy)
     assert set(os.listdir(out)) == {RECORD, "x", ".vcp-part-notes", "busy", "empty", "link"}
     assert all((out / path).exists() for path in others)
+
+
+def test_ctrl_c_leaves_no_empty_folders(server: Daemon, tmp_path: Path, out: Path) -> None:
+    (tmp_path / "p.wat").write_text(modules.writing("x"))
+    (tmp_path / "s.toml").write_text('program = "p.wat"')
+    (out / "1").mkdir(parents=True)
+    # The first sync is that of the record, and the second that of a result.
+    ran = subprocess.run(
+        ["env", "--default-signal=INT", "strace", "-o", "calls", "--inject=fsync:signal=INT:when=2",
+         server.programs.path("vcp"), "--server", server.url, "--token-file", server.token_file(),
+         "sets", "submit", "s.toml", "--count=3", "--out-mb=1", "--out", out],
+        cwd=tmp_path, check=False, timeout=120, env=server.programs.environment({}),
+    )  # fmt: skip
+    assert ran.returncode == -signal.SIGINT
+    assert re.search(r'mkdirat\(\d+, "2"', (tmp_path / "calls").read_text())
+    assert set(os.listdir(out)) == {RECORD, "1"}
 
 
 def test_a_failed_run_removes_nothing(write: Write, here: Write, out: Path, tmp_path: Path) -> None:

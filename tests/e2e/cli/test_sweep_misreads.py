@@ -286,8 +286,10 @@ def test_a_set_says_that_no_node_can_run_it(programs: Any, server: Any, job: Pat
 def test_replicates_that_only_the_clock_could_tell_apart(sweep: Sweep, job: Path) -> None:
     (job / "p.wat").write_text(modules.solver())
     counted = "count = 2\nsuccess_codes = [10]\n"
-    assert "--running-clock" in sweep(counted)[1]
-    for remedy in ("running_clock = true", 'argv = ["{run}"]', 'env = ["N={index}"]'):
-        assert sweep(counted + remedy)[1] == ""
+    assert "will be equal" in sweep(counted)[1]
+    assert sweep(counted + "running_clock = true")[1] == ""
+    for ignored_seed in ('argv = ["{run}"]', 'env = ["N={index}"]'):
+        told = sweep(counted + ignored_seed)[1]
+        assert "will be equal" not in told and "returned the same result" in told
     (job / "p.wat").write_text(modules.clock_and_random())
     assert sweep(counted)[1] == ""

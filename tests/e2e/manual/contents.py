@@ -14,8 +14,8 @@ QUICK = ["SECURITY.md", "examples/README.md", "docs/operating/load-tests.md",
                  verification web-page"""),
          *_in("docs/operating", "browsers clusters installing machine-code security witnesses"),
          *_in("docs/reference",
-              """errors export-folders limits proof-formats python-interpreter python-pools receipts
-                 rest round-receipts sandbox segments""")]
+              """errors exec export-folders limits proof-formats python-interpreter python-pools
+                 receipts rest round-receipts sandbox segments""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",

@@ -226,7 +226,8 @@ def test_a_pipeline_is_repaired_from_its_source(
     mesh.add_honest_node()
     source = f"in={first}/0/x" if is_set else f"in={first}/x"
     second = mesh.submit(modules.reading("in", to="out/y"), "--out-mb=1", "--file-from", source)
-    third = mesh.sweep(modules.reading("in"), f'count = 2\nfile_from = ["in={second}/y"]')
+    two_rows = 'argv = ["{n}"]\n[parameters]\nn = [1, 2]'
+    third = mesh.sweep(modules.reading("in"), f'file_from = ["in={second}/y"]\n{two_rows}')
     said = mesh.run("sets", "wait", third)[1]
     assert "2 results have suspect inputs" in said and "are suspect" not in said
     assert advised(said) == [[kind, "retry", first, "--suspect", "--dependents"]]

@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/output/warning.hpp"
 #include "partial_output.hpp"
+#include "tasks/advice.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -131,8 +133,9 @@ Result<> copy_output(const wasm::OutputFiles& files, std::size_t index, ResultFo
 Result<> fetch_files(Session& session, const TaskInfo& task, ResultFolder& folder,
                      const std::string& prefix) {
   if (!keeps_files(task)) {
-    return fail(Code::invalid, "task " + task.task_id + " has no files: it is " + task.status +
-                                   ", and files are kept only with --out-mb or --out");
+    return fail(Code::invalid,
+                "task " + task.task_id + " has no files: it is " + task.status +
+                    ", and files are kept only with --out-mb, --out or --keep-files");
   }
   VCP_TRY_ASSIGN(auto files, listed_in(*task.result));
   const std::string target = "/tasks/" + client::percent_encode(task.task_id) + "/files.tar";
@@ -146,6 +149,13 @@ Result<> fetch_partial_files(Session& session, const std::string& id, const Part
     files.push_back({.path = file.path, .size = file.size});
   return extract_archive(session, partial_target(id, partial, "files.tar"), std::move(files),
                          folder, "");
+}
+
+void warn_of_no_kept_files(const std::string& further_step) {
+  print_warning(
+      "no files were kept: what a program writes outside /out is discarded, so give it a path such "
+      "as /out/result.txt" +
+      further_step + "; " + kWorkingFolderAdvice);
 }
 
 bool may_have_lost_files(Session& session, const TaskInfo& task) {

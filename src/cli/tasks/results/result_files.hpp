@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "api/responses.hpp"
 #include "api/session.hpp"
@@ -22,10 +21,9 @@ namespace vcp::cli {
 [[nodiscard]] Result<> fetch_partial_files(Session& session, const std::string& id,
                                            const PartialOutput& partial, ResultFolder& folder);
 
-/// The warning for a program that has succeeded with scratch space, and left no file to collect.
-inline constexpr std::string_view kNoFilesKept =
-    "no files were kept: what a program writes outside /out is discarded, so give it a path such "
-    "as /out/result.txt";
+/// Warns that a program has succeeded with scratch space, and left no file to collect.
+/// `further_step` follows the advice to write below /out.
+void warn_of_no_kept_files(const std::string& further_step = {});
 
 /// Returns whether a task has completed without files, but could write some that are discarded.
 [[nodiscard]] bool may_have_lost_files(Session& session, const TaskInfo& task);

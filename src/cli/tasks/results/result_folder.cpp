@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "result_folder.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -128,6 +129,7 @@ Result<> ResultFolder::place_waiting_files() {
     earlier_.files.erase(path);
     written_[path] = content;
   }
+  folder_cleanups_.clear();
   return {};
 }
 
@@ -215,6 +217,8 @@ bool ResultFolder::make_subfolder(const FolderEntry& entry, const std::string& p
     const char* const why = S_ISLNK(old->st_mode) ? "is a link" : "is not a folder";
     if (!set_aside(entry, path, why)) return false;
   }
+  folder_cleanups_.emplace_front(
+      [this, path] { ::unlinkat(root_.get(), path.c_str(), AT_REMOVEDIR); });
   return ::mkdirat(entry.folder.get(), entry.name.c_str(), kFolderMode) == 0;
 }
 

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <forward_list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -93,6 +94,8 @@ class ResultFolder {
 
   std::vector<WaitingFile> waiting_;
   std::size_t waiting_bytes_ = 0;
+  /// On a signal, these remove the new folders that only have waiting files.
+  std::forward_list<SignalCallback> folder_cleanups_;
 
   std::string file_path_;
   std::unique_ptr<ReplacingFile> file_;

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "mesh.hpp"
+
+#include <algorithm>
+#include <iostream>
+#include <thread>
+
+#include "cancellation.hpp"
+#include "tasks/waiting.hpp"
+#include "vcp/base/text/number.hpp"
+#include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::cli::exec {
+namespace {
+
+constexpr std::uint64_t kDefaultScratchMb = 1'024;
+constexpr std::uint32_t kDefaultOutageSeconds = 300;
+/// A task that only waits for its turn is mentioned after this time.
+constexpr std::chrono::minutes kQuietWait{10};
+
+/// Lowers a size to the server's limit if the error refuses that field, and returns whether it did.
+/// No route reports the limits, but each refusal has its own as its only number.
+bool lower_to_limit(const Error& error, std::string_view pointer,
+                    std::optional<std::uint64_t>& size_mb) {
+  const auto field = std::ranges::find(error.fields, pointer, &FieldError::pointer);
+  if (field == error.fields.end()) return false;
+  const std::string_view text = field->detail;
+  const std::size_t start = std::min(text.find_first_of("0123456789"), text.size());
+  const std::uint64_t limit_mb = leading_number(text.substr(start)).value_or(0) >> 20;
+  if (limit_mb == 0 || limit_mb >= size_mb) return false;
+  size_mb = limit_mb;
+  return true;
+}
+
+}  // namespace
+
+Result<Mesh> Mesh::connect(const client::SessionOptions& connection, const WaitOptions& waiting) {
+  Mesh mesh;
+  mesh.connection_ = connection;
+  VCP_TRY_ASSIGN(mesh.session_, Session::open(connection));
+  apply_wait_options(mesh.session(), waiting);
+  const auto list_nodes = [&mesh] { return mesh.session().list("/nodes?status=online", 2); };
+  auto nodes = list_nodes();
+  // A wrong address fails at once. A coordinator that has answered is worth waiting for.
+  const std::uint32_t limit = waiting.keep_trying_sec.value_or(kDefaultOutageSeconds);
+  wait_when_unreachable(mesh.session(), "vcp keeps trying", std::chrono::seconds(limit));
+  if (!nodes && nodes.error().code == Code::rate_limited) nodes = list_nodes();
+  VCP_TRY(nodes);
+  mesh.has_several_nodes_ = nodes->size() > 1;
+  return mesh;
+}
+
+Result<TaskInfo> Mesh::run(Request request) {
+  if (request.wants_out) request.task.out_mb = kDefaultOutMb;
+  if (request.wants_scratch) request.task.scratch_mb = kDefaultScratchMb;
+  const bool chooses_mode = request.task.verify.empty();
+  while (true) {
+    if (chooses_mode) request.task.verify = has_several_nodes_ ? "refereed" : "recheck";
+    CancelOnSignal cancellation(connection_);
+    VCP_TRY_ASSIGN(const std::string id, submit(request));
+    cancellation.set_task(id);
+    VCP_TRY_ASSIGN(TaskInfo task, wait_for(id, chooses_mode && has_several_nodes_));
+    if (has_ended(task)) return task;
+    // A node has left, or only one suits this task.
+    has_several_nodes_ = false;
+    if (!session_->post("/tasks/" + id + "/cancel", {}, {})) return wait_for(id);
+    (void)session_->remove("/tasks/" + id);
+  }
+}
+
+Result<std::string> Mesh::submit(Request& request) const {
+  Submission& task = request.task;
+  auto quiet_until = std::chrono::steady_clock::now() + kQuietWait;
+  while (true) {
+    const std::string body = submission_body(task, request.module_id, request.input, request.files);
+    const auto response = session_->post("/tasks", body, "application/json");
+    if (response) return string_member(response, "task_id");
+    const Error& error = response.error();
+    // The owner's queue stays full for as long as the workflow's other tasks take.
+    if (error.code == Code::rate_limited) {
+      if (std::chrono::steady_clock::now() > quiet_until) {
+        std::cerr << "vcp: still waiting to submit: " + plain_text(error.message) + '\n';
+        quiet_until += kQuietWait;
+      }
+      std::this_thread::sleep_for(kUnattendedWait);
+      continue;
+    }
+    if (request.wants_out && lower_to_limit(error, "/limits/files_bytes", task.out_mb)) continue;
+    if (request.wants_scratch && lower_to_limit(error, "/limits/scratch_bytes", task.scratch_mb))
+      continue;
+    return std::unexpected(error);
+  }
+}
+
+Result<TaskInfo> Mesh::wait_for(const std::string& id, bool may_give_up) const {
+  const std::string route = "/tasks/" + client::percent_encode(id);
+  const auto quiet_until = std::chrono::steady_clock::now() + kQuietWait;
+  std::string reported;
+  for (auto wait = kUnattendedWait;; wait = std::min(2 * wait, kWaitMargin)) {
+    const auto answer =
+        session_->get(route + "?wait=" + std::to_string(wait.count()), wait + kWaitMargin);
+    if (!answer)
+      return fail(answer.error().code, "waiting for task " + id + ": " + answer.error().message);
+    VCP_TRY_ASSIGN(TaskInfo task, parse_response<TaskInfo>(*answer));
+    if (has_ended(task)) return task;
+    const auto explanation =
+        fetch<TaskExplanation>(*session_, route + "/explain").value_or(TaskExplanation());
+    const bool has_state = task.checkpoints && task.checkpoints->count > 0;
+    if (may_give_up && lacks_nodes(explanation) && !has_state) return task;
+    warn_of_rare_checkpoints(explanation, "vcp tasks retry " + id + (has_state ? " --resume" : ""));
+    const bool is_overdue =
+        task.status == "pending" && std::chrono::steady_clock::now() > quiet_until;
+    if ((lacks_nodes(explanation) || is_overdue) && reported != explanation.waiting_for) {
+      reported = explanation.waiting_for;
+      std::cerr << "vcp: task " + id + ": " + plain_text(reason_of(explanation)) + '\n';
+    }
+  }
+}
+
+}  // namespace vcp::cli::exec

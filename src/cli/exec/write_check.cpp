@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "write_check.hpp"
+
+#include <unistd.h>
+
+#include <ranges>
+
+#include "vcp/base/hash.hpp"
+#include "vcp/base/text/shell_word.hpp"
+
+namespace vcp::cli::exec {
+namespace {
+
+enum class Change : std::uint8_t { write, make_folder, remove };
+
+/// Returns why nothing may be changed at a path, or "".
+std::string_view flaw_of_place(const std::string& path, const std::string& folder,
+                               const TaskResult& result) {
+  if (is_hidden(path, folder)) return "it is hidden";
+  if (path == folder || is_below(folder, path)) return "it contains the working folder";
+  if (is_link(path)) return "it is a link";
+  for (std::string above = parent_of(path); above != folder && above != "/";
+       above = parent_of(above)) {
+    if (is_link(above)) return "it is behind a link";
+    const auto stamp = FileStamp::of(above);
+    if ((stamp && !stamp->is_folder()) || result.files.contains(above))
+      return "a file is in its way";
+  }
+  return {};
+}
+
+/// Returns why an existing file or folder may not be changed in this way, or "".
+std::string_view flaw_of_target(const std::string& path, const FileStamp& stamp, Change change) {
+  if (change == Change::make_folder) return stamp.is_folder() ? "" : "it is not a folder";
+  if (::access((change == Change::write ? path : parent_of(path)).c_str(), W_OK) != 0)
+    return "it is read-only";
+  if (change == Change::remove && stamp.is_folder()) return {};
+  if (!stamp.is_file()) return "it is not a regular file";
+  if ((stamp.mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0) return "it is executable";
+  if (stamp.is_same_file(FileStamp::of(STDOUT_FILENO)) ||
+      stamp.is_same_file(FileStamp::of(STDERR_FILENO)))
+    return "an output stream is redirected to it";
+  return {};
+}
+
+/// Returns why the result may not delete a path, or "".
+std::string_view flaw_of_deletion(const Snapshot& snapshot, const Journal& journal,
+                                  const std::string& path) {
+  if (!snapshot.is_sent(path)) return "it was not sent";
+  for (const std::string& name : names_in(path).value_or(std::vector<std::string>())) {
+    if (!journal.deleted.contains(with_slash(path) + name)) return "it is not empty";
+  }
+  return {};
+}
+
+void check_change(const Snapshot& snapshot, const TaskResult& result, const std::string& path,
+                  Change change, WriteCheck& check) {
+  const PathRules& rules = snapshot.rules;
+  const auto now = FileStamp::of(path);
+  std::string_view flaw = flaw_of_place(path, rules.folder(), result);
+  if (flaw.empty() && now) flaw = flaw_of_target(path, *now, change);
+  if (flaw.empty() && change == Change::remove)
+    flaw = flaw_of_deletion(snapshot, result.journal, path);
+  if (change != Change::write && result.files.contains(path)) flaw = "it is also written as a file";
+  const Snapshot::Entry* const entry = snapshot.find(path);
+  const auto before = entry != nullptr ? std::optional(entry->stamp) : std::nullopt;
+  if (!flaw.empty()) {
+    check.forbidden.insert("the result may not change " + shell_word(rules.shown(path)) +
+                           ", because " + std::string(flaw));
+  } else if (!(change == Change::make_folder ? rules.may_make_folder(path)
+                                             : rules.may_write(path))) {
+    check.unexpected.insert(path);
+  } else if (change != Change::make_folder && now != before) {
+    check.changed.insert(path);
+  }
+}
+
+}  // namespace
+
+WriteCheck check_writes(const Snapshot& snapshot, const TaskResult& result) {
+  WriteCheck check;
+  for (const std::string& path : std::views::keys(result.files))
+    check_change(snapshot, result, path, Change::write, check);
+  for (const std::string& path : result.journal.made_folders)
+    check_change(snapshot, result, path, Change::make_folder, check);
+  for (const std::string& path : result.journal.deleted)
+    check_change(snapshot, result, path, Change::remove, check);
+  for (const std::string& path : result.journal.made_links) {
+    check.forbidden.insert("the result may not make the link " +
+                           shell_word(snapshot.rules.shown(path)));
+  }
+  return check;
+}
+
+std::vector<std::string> drop_temporary_files(const PathRules& rules, TaskResult& result) {
+  std::vector<std::string> dropped;
+  for (const std::string& path : std::views::keys(result.files)) {
+    const bool may_be_wanted = is_below(path, rules.folder()) ||
+                               rules.is_named_or_neighbour(path) || rules.may_write(path) ||
+                               FileStamp::of(path);
+    if (parent_of(path) == "/tmp" && !may_be_wanted) dropped.push_back(path);
+  }
+  for (const std::string& path : dropped) result.files.erase(path);
+  return dropped;
+}
+
+std::multimap<std::string, FileStamp> stamps_that_matter(const Snapshot& snapshot,
+                                                         const TaskResult& result) {
+  std::multimap<std::string, FileStamp> stamps;
+  for (const Access& access : result.journal.accesses) {
+    const std::string path = path_in("/", access.path);
+    const Snapshot::Entry* const entry = snapshot.find(path);
+    if (access.kind == Access::Kind::overwrote || entry == nullptr) continue;
+    if (entry->is_sent && entry->stamp.is_file()) stamps.emplace(path, entry->stamp);
+  }
+  for (const std::string& path : std::views::keys(result.files))
+    stamps.emplace(path, FileStamp::of(path).value_or(FileStamp()));
+  return stamps;
+}
+
+std::string fingerprint_of(const Snapshot& snapshot, const TaskResult& result) {
+  constexpr std::size_t kDigits = 12;
+  std::string stamps = snapshot.rules.folder();
+  for (const auto& [path, stamp] : stamps_that_matter(snapshot, result)) stamps += stamp.text();
+  return sha256(stamps).hex().substr(0, kDigits);
+}
+
+}  // namespace vcp::cli::exec
