@@ -5,8 +5,8 @@
     pip install "./clients/python[privacy]" scikit-learn
     examples/fl/patients.py --runs 20
 
-Each run deals scikit-learn's breast cancer data anew, and measures the accuracy on the 143 records
-that no hospital has. It starts with fresh ledgers, which real hospitals must never do.
+Each run deals scikit-learn's breast cancer data anew, and measures the accuracy on the quarter of
+the records that no hospital has. It starts with fresh ledgers, which real hospitals must never do.
 """
 
 import argparse
@@ -15,6 +15,7 @@ import tempfile
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
+from secrets import token_hex
 from typing import Any
 
 import numpy
@@ -22,7 +23,8 @@ from sklearn.datasets import load_breast_cancer
 
 from ambient_vcp import Mesh, fl, privacy, secure
 
-SITES = {"north": 225, "east": 112, "south": 60, "west": 29}
+SITES = {"north": 0.4, "east": 0.2, "south": 0.1, "west": 0.05}  # their shares of the patients
+HELD_BACK = 0.25
 DELTA = 1e-5
 # Round limits for the 30 measurements, which stand for public knowledge. Means and deviations of
 # the hospitals' own data would leak.
@@ -47,8 +49,8 @@ def run(mesh: Mesh, folder: Path, epsilon: float, is_secure: bool) -> tuple[floa
     """Runs one job. Returns its accuracy, and the ε that its sites claim."""
     measurements, labels = load_breast_cancer(return_X_y=True)
     features = standardise(measurements)
-    order = numpy.random.default_rng().permutation(len(labels))
-    *parts, test = numpy.split(order, numpy.cumsum(list(SITES.values())))
+    # This data has no ids, so the measurements stand in for them. Row numbers would not do.
+    *parts, test = privacy.split(measurements, [*SITES.values(), HELD_BACK], salt=token_hex())
     keys = {name: secure.Site(folder / name / "key") for name in SITES} if is_secure else {}
     terms: dict[str, Any] = {
         "record_privacy": {"epsilon": epsilon, "delta": DELTA, "steps": 2, "batch_size": 100}
@@ -58,7 +60,7 @@ def run(mesh: Mesh, folder: Path, epsilon: float, is_secure: bool) -> tuple[floa
     first = {"w": numpy.zeros(len(UPPER_BOUNDS)), "b": 0.0}
     job = fl.Job.create(mesh, first, rounds=8, clients=len(SITES), **terms)
 
-    def run_site(name: str, rows: fl.Array) -> None:
+    def run_site(name: str, rows: list[int]) -> None:
         def train(_: fl.Weights) -> tuple[dict[str, fl.Array], int]:
             return privacy.descend(gradient, features[rows], labels[rows], rate=2), 1
 

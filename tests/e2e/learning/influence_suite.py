@@ -23,7 +23,7 @@ from torch.nn.utils.rnn import pack_padded_sequence
 from ambient_vcp import MeshWarning, privacy
 from ambient_vcp.fl import tensors
 from ambient_vcp.fl.learner import Learner
-from ambient_vcp.fl.records import mechanism, randomness, torch_loss, torch_trials
+from ambient_vcp.fl.records import mechanism, randomness, torch_loss, torch_trials, torch_vmap
 from ambient_vcp.fl.records.learner import RecordLearner
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
@@ -78,6 +78,10 @@ def rescaling(net, x, _):
     return x.mean(1)
 
 
+def wide():
+    return nn.Sequential(nn.Linear(4, 64), nn.Linear(64, 80), nn.ReLU(True), nn.Linear(80, 4))
+
+
 NETS = {
     "plain": lambda: stack(nn.Tanh()),
     "inplace": lambda: stack(nn.ReLU(inplace=True)),
@@ -96,6 +100,9 @@ NETS = {
     "averaging": with_running_mean,
     "bag": lambda: Net(lambda net, x, n: net.layer(n, torch.arange(len(n))), nn.EmbeddingBag(4, 4)),
     "padding": lambda: Net(lambda net, x, n: net.layer(n - 1), nn.Embedding(3, 4, padding_idx=0)),
+    "wide": lambda: Net(lambda net, x, _: net.layer(x[:, 0]), wide()),
+    "wide twice": lambda: Net(lambda net, x, _: net.layer(x[:, 0]) + net.layer(x[:, 1]), wide()),
+    "wide by visit": lambda: stack(wide()),
     "rescaling": lambda: Net(rescaling),
 }
 
@@ -135,7 +142,7 @@ def fair(net, batch):
 
 
 def divided(net, batch):
-    return column(net, batch) / len(batch[0])
+    return column(net, batch) / (1 + batch[2]).sum()
 
 
 COUPLED = [cox, mixup, balanced, standardised, fair, divided]
@@ -182,6 +189,7 @@ def expected(net, loss, records):
 @pytest.mark.parametrize("loss", [squeezed, column, lasso])
 @pytest.mark.parametrize("kind", NETS)
 def test_the_sum_is_right_and_one_record_moves_it_by_at_most_the_clip(step, kind, loss):
+    warnings.filterwarnings("ignore", "spectral_norm")
     net, records = NETS[kind](), patients()
     right = expected(net, loss, records)
     whole = step(net, loss, records)
@@ -199,6 +207,31 @@ def test_a_loss_that_couples_records_is_refused_for_free(step, ledger, loss, cou
     with pytest.raises(ValueError, match="depends on other records"):
         step(stack(nn.Dropout()), loss, records)
     assert ledger.spent() == 0
+
+
+def test_a_coupling_that_made_up_records_miss_is_warned_of_before_the_charge(step, ledger):
+    def landmark(net, batch):
+        risks, days = net(batch[0])[:, 0], batch[1]
+        return (((days >= days[:, None]) * risks.exp()).sum(1).log() - risks) * (days > 30)
+
+    with pytest.raises(MeshWarning, match="gradient of zero"):
+        step(nn.Linear(4, 1), landmark, [(torch.randn(4), days) for days in range(25, 45)])
+    assert ledger.spent() == 0
+
+
+@pytest.mark.parametrize("normalise", [nn.utils, nn.utils.parametrizations])
+def test_spectral_normalisation_is_warned_of(step, normalise):
+    with pytest.raises(MeshWarning, match="spectral_norm"):
+        step(stack(normalise.spectral_norm(nn.Linear(4, 4))), column, patients())
+
+
+def test_parts_may_be_joined_but_not_cut_or_used_for_other_records(step):
+    subset, (first, second) = torch.utils.data.Subset, privacy.split(list("abcdefgh"), [0.5, 0.5])
+    assert step(stack(), column, subset(patients(8), first + second)).any()
+    first.pop()
+    for dataset in subset(patients(8), first), subset(patients(9), second):
+        with pytest.raises(MeshWarning, match="unchanged part"):
+            step(stack(), column, dataset)
 
 
 TRIMS = {
@@ -223,19 +256,20 @@ def test_trimming_to_the_longest_record_is_no_coupling_and_hides_none(step, trim
 
 def test_a_split_of_tensors_is_refused_even_without_records(step):
     data = torch.utils.data
-    empty = data.Subset(data.TensorDataset(*data.default_collate(patients())), [])
+    nobody, _ = privacy.split(["a", "b", "c"], [1e-9, 1])
+    empty = data.Subset(data.TensorDataset(*data.default_collate(patients(3))), nobody)
     with pytest.raises(ValueError, match="depends on other records"):
         step(stack(), cox, empty + empty)
 
 
 def test_other_records_have_no_say_in_whether_one_is_vectorised(step, monkeypatch):
-    seen, several = [], torch_loss.RecordLoss.gradients
+    seen, several = [], torch_vmap.gradients
 
-    def watch(self, weights, records, randomness):
-        seen.extend(record[1] for record in records)
-        return several(self, weights, records, randomness)
+    def watch(loss, weights, batch, *options):
+        seen.extend(batch[1].tolist())
+        return several(loss, weights, batch, *options)
 
-    monkeypatch.setattr(torch_loss.RecordLoss, "gradients", watch)
+    monkeypatch.setattr(torch_vmap, "gradients", watch)
     for others in 0, 12:
         seen.clear()
         net, records = stack(), [(torch.randn(7, 4), 7, 1), *patients(others)]
@@ -251,6 +285,7 @@ def test_a_record_without_a_shape_is_left_out(step):
 
 @pytest.mark.parametrize("loss", COUPLED)
 def test_the_bound_holds_even_if_coupling_is_overlooked(step, monkeypatch, loss):
+    warnings.filterwarnings("ignore", ".*gradient of zero")
     monkeypatch.setattr(torch_trials.Trial, "couples_records", lambda _: False)
     warnings.filterwarnings("ignore", ".*left out")
     net, records = stack(), patients()
@@ -357,6 +392,8 @@ def test_an_optimizer_gives_its_class_and_settings_but_not_its_state(step, kind)
 
 
 def test_oversampled_records_count_each_time_with_a_warning(step):
-    net, records = stack(), torch.utils.data.Subset(patients(), [0] * 5 + [1, 2])
-    with pytest.warns(MeshWarning, match="repeated, up to 5 times"):
-        assert step(net, column, records) == expected(net, column, records)
+    net, records = stack(), patients(1) * 4 + patients(3)
+    table = torch.utils.data.TensorDataset(*torch.utils.data.default_collate(records))
+    for dataset in records, table:
+        with pytest.warns(MeshWarning, match="repeated, up to 5 times"):
+            assert step(net, column, dataset) == expected(net, column, records)

@@ -4,6 +4,7 @@
 import re
 import sys
 
+import numpy
 import pytest
 import torch
 from opacus.accountants import RDPAccountant
@@ -104,15 +105,39 @@ def test_a_loss_over_the_whole_batch_is_refused(train):
         train(network(), loss=lambda net, batch: losses(net, batch).mean())
 
 
-@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
-def test_the_guides_example_of_pytorch_learns(mesh, ledger):
+def guides_data_and_example():
     page = (ROOT / "docs/guides/record-privacy.md").read_text()
     blocks = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
     [example] = [block for block in blocks if "train_torch" in block]
+    return blocks[0], example
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_guides_advice_finds_a_rare_outcome_with_its_net(mesh, ledger, monkeypatch, seed):
+    torch.manual_seed(seed)
+    draw = numpy.random.default_rng(seed)
+    monkeypatch.setattr(mechanism, "discrete_gaussian",
+                        lambda sigma, count: draw.normal(0, sigma, count).astype(int))
+    (data, example), names = guides_data_and_example(), {"mesh": mesh, "ledger": ledger}
+    exec(data.replace("> 0", "> 3.44"), names)
+    exec(example.replace('"none")', '"none") * torch.where(labels == 1, 1, 0.08 / 0.92)'), names)
+    inputs, labels = names["patients"][names["held_back"]]
+    scores, ill = names["net"].eval()(inputs).detach()[:, 0].sigmoid().numpy(), labels.numpy() == 1
+    assert ill.mean() == pytest.approx(0.08, abs=0.015)
+    bins, by = {"score": [each / 20 for each in range(21)]}, {"ill": [False, True]}
+    test = fl.Statistics.ask(mesh, bins, by=by, clients=1, epsilon=2)
+    test.answer({"score": scores, "ill": ill}, fl.Policy(bins | by), "a", ledger=ledger)
+    quality = test.evaluation(positive=True)
+    found = {edge: quality.confusion(edge) for edge in bins["score"][:-1]}
+    best = max(found, key=lambda edge: min(found[edge].sensitivity, found[edge].specificity))
+    assert min((scores[ill] >= best).mean(), (scores[~ill] < best).mean()) > 0.5
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_the_guides_example_of_pytorch_learns(mesh, ledger):
     names = {"mesh": mesh, "ledger": ledger}
-    exec(blocks[0], names)
-    exec(example, names)
-    inputs, labels = names["dataset"].tensors
+    exec("".join(guides_data_and_example()), names)
+    inputs, labels = names["patients"][names["held_back"]]
     assert ((names["net"].eval()(inputs).squeeze() > 0) == labels).float().mean() > 0.75
 
 

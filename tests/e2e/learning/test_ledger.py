@@ -4,6 +4,8 @@
 import math
 import multiprocessing
 import shutil
+from contextlib import closing
+from hashlib import sha256
 
 import pytest
 
@@ -163,6 +165,30 @@ def test_an_unnamed_answer_is_resent_to_the_first_client_only(load, accounting, 
     assert ledger.spent("job") == pytest.approx(accounting.epsilon_of([third] * 2, 1e-5))
 
 
+def test_a_ledger_lists_its_charges_and_those_of_earlier_releases(load, accounting, ledger):
+    def store(name, **entries):
+        with closing(ledgers.Journal(ledger.folder / name)) as journal:
+            journal.replace(**entries)
+
+    ledgers, cost = load("ambient_vcp.fl.records.ledger"), accounting.Cost(50, 0.5, 3)
+    assert ledger.charges() == []
+    # Release 0.4.0 wrote only the account, and 0.5.0 also the names of a job's clients.
+    account = (b'{"version": 1, "budget": [1.0, 1e-05], "charges": [["four", 50.0, 0.5, 3], '
+               b'["five", 50.0, 1.0, 1], ["five/b", 50.0, 1.0, 1]]}')
+    store("ledger.db", account=account, checksum=sha256(account).digest())
+    store(f"{sha256(b'five').hexdigest()}.clients.db", names=b'["a", "b"]')
+    _, payer = (ledgers.Payer(ledger, "new", name, accounting.Budget(1, 1e-5)) for name in "ab")
+    for question in b"1", b"2", b"2":
+        payer.release(question, cost, bytes)
+
+    oldest, *_, newest = charges = ledger.charges()
+    assert [(each.job, each.client, each.steps, each.purpose) for each in charges] == [
+        ("four", None, 3, None), ("five", "a", 1, None), ("five", "b", 1, None),
+        ("new", "b", 6, "training")]
+    assert (oldest.epsilon, oldest.joined) == (accounting.epsilon_of([cost], 1e-5), None)
+    assert newest.epsilon == ledger.spent("new") and newest.joined.tzname() == "UTC"
+
+
 @pytest.mark.parametrize("rate, delta, clients", [(1, 1e-5, 1), (0.1, 1e-7, 2)])
 def test_the_largest_epsilon_fits_and_the_next_does_not(accounting, third, rate, delta, clients):
     def fits(epsilon):
@@ -173,3 +199,16 @@ def test_the_largest_epsilon_fits_and_the_next_does_not(accounting, third, rate,
     largest = budget.largest_epsilon([third], delta, rate, 20, clients)
     assert fits(largest) and not fits(largest + 0.01)
     assert budget.largest_epsilon([third] * 3, delta, rate, 20, clients) is None
+
+
+@pytest.mark.parametrize("writes", range(3))
+def test_a_crash_neither_loses_a_paid_answer_nor_frees_one(load, ledger, third, writes):
+    journal = load("ambient_vcp.fl.records.ledger").Journal
+    replace, allowed = journal.replace, [None] * writes
+    ledger.release("a", b"earlier", third, bytes)
+    with pytest.MonkeyPatch.context() as patch, pytest.raises(IndexError):
+        patch.setattr(journal, "replace", lambda self, **new: allowed.pop() or replace(self, **new))
+        ledger.release("a", b"", third, lambda: b"first")
+    expected = b"first" if ledger.charges()[0].steps == 2 else b"second"
+    assert ledger.release("a", b"", third, lambda: b"second") == expected
+    assert ledger.charges()[0].steps == 2

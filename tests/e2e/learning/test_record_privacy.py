@@ -128,7 +128,7 @@ def test_seeds_are_ignored_and_restored(create, privacy, ledger, np):
 
     def gradient(_, record):
         draws.extend([random.random(), np.random.rand()] if record == 9 else [])
-        return {"w": 0}
+        return {"w": 1}
 
     def train(_):
         random.seed(42)
@@ -260,3 +260,83 @@ def test_it_works_with_secure_aggregation(load, mesh, tmp_path, privacy, descend
     last = sites.job.round_info(2)
     assert (last["secure"]["num_samples"], last["metrics"]) == (4, {})
     assert last["record_epsilon_claimed"] == max(spent)
+
+
+def test_a_long_sum_of_extreme_gradients_does_not_overflow(create, descend, ledger):
+    job = create()
+    job.join(lambda _: (descend(records=1000), 1), "a", ledger=ledger)
+    assert job.model()["w"] == pytest.approx([10], abs=0.005)
+
+
+def test_no_patient_changes_the_part_of_another(privacy):
+    def parts_of(ids, **options):
+        return [{ids[position] for position in part}
+                for part in privacy.split(ids, [0.6, 0.3, 0.1], **options)]
+
+    draw = random.Random(0)
+    ids = [f"P{number}" for number in range(2000)]
+    whole = parts_of(ids)
+    assert sorted(each for part in whole for each in part) == sorted(ids)
+    assert list(map(len, whole)) == pytest.approx([1200, 600, 200], abs=60)
+    assert parts_of(ids, salt="second study") != whole
+    for count in 0, 1, 50, 1999:
+        some = draw.choices(ids, k=count)
+        assert parts_of(some) == [part & set(some) for part in whole]
+
+
+def test_a_split_stays_the_same_in_every_release_and_type_of_column(privacy, np):
+    ids = np.arange(100, 120)
+    for column in ids, ids.astype(float), ids.astype("S"), ids[:, None], [f" 0{x}" for x in ids]:
+        assert privacy.split(column)[1] == [16, 17]
+
+
+@pytest.mark.parametrize(("ids", "told"), [
+    (range(9), "row numbers"), ([7, None, math.nan, ""], "3 of 4 .* no id"), ([1e17], "as text"),
+    ([5, 0, 3], "row numbers"), (["a", "b", "a"], "1 of 3 records repeat")])
+def test_a_split_warns_of_poor_ids(privacy, ids, told):
+    with pytest.warns(MeshWarning, match=told):
+        assert sum(map(len, privacy.split(ids))) == len(ids)
+
+
+def test_a_split_warns_of_a_second_split_and_of_short_floats(privacy, np):
+    ids = np.arange(20_000_000, 20_001_000, 4)
+    with pytest.warns(MeshWarning, match="another salt"):
+        privacy.split(ids[privacy.split(ids)[0]])
+    with pytest.warns(MeshWarning, match="lost digits"):
+        privacy.split(ids.astype(np.float32))
+
+
+def test_a_split_refuses_bad_arguments(privacy):
+    for shares in 0.2, [], [80, 20], [1.5, -0.5], [math.nan], "1":
+        with pytest.raises(ValueError, match="add up to 1"):
+            privacy.split(["a"], shares)
+    for ids in 3000, "patient_id", {"a", "b"}:
+        with pytest.raises(TypeError, match="one id for each record"):
+            privacy.split(ids)
+
+
+@pytest.mark.parametrize(("class_weights", "threshold", "helps"), [
+    ((1, 0.92 / 0.08), 0.5, False), ((1, 1), 0.08, True), ((0.08 / 0.92, 1), 0.5, True)])
+def test_the_guides_advice_finds_a_rare_outcome(create, privacy, ledger, np, load, monkeypatch,
+                                                class_weights, threshold, helps):
+    def risk(weights, x):
+        return 1 / (1 + np.exp(-x @ weights["w"] - weights["b"]))
+
+    def gradient(weights, x, label):
+        error = class_weights[int(label)] * (risk(weights, x) - label)
+        return {"w": error * x, "b": error}
+
+    draw = np.random.default_rng(0)
+    monkeypatch.setattr(load("ambient_vcp.fl.records.mechanism"), "discrete_gaussian",
+                        lambda sigma, count: draw.normal(0, sigma, count).astype(int))  # seeded
+    features = draw.normal(size=(4000, 8))
+    severity = features[:, :2] @ [2, -1] + draw.normal(0, 1.5, 4000)
+    ill = severity > np.quantile(severity, 0.92)
+    training, held_back = privacy.split([f"P{each}" for each in range(4000)], [0.25, 0.75])
+    job = create({"w": np.zeros(8), "b": 0.0},
+                 asked={"epsilon": 1, "steps": 12, "batch_size": 1000})
+    job.join(lambda _: (privacy.descend(gradient, features[training], ill[training], rate=3), 1),
+             "a", ledger=ledger)
+    found, truth = risk(job.model(), features[held_back]) >= threshold, ill[held_back]
+    sensitivity, specificity = found[truth].mean(), 1 - found[~truth].mean()
+    assert min(sensitivity, specificity) > 0.7 if helps else sensitivity < 0.2

@@ -355,6 +355,75 @@ def test_a_site_is_warned_of_repeated_rows(study, ledger):
         study([dict.fromkeys("xyz", rows)], {"x": EDGES}, ledgers=[ledger], epsilon=1)
 
 
+@pytest.mark.filterwarnings("ignore:noise swamps")
+@pytest.mark.parametrize("seed", range(4))
+def test_generated_files_give_the_figures_of_pandas(study, np, pd, tmp_path, ledger, no_noise,
+                                                    seed):
+    draw, paths = np.random.default_rng(seed), [tmp_path / "a.csv", str(tmp_path / "b.csv")]
+    for path, size in zip(paths, draw.integers(50, 400, 2), strict=True):
+        frame = pd.DataFrame({"age": 100 * draw.beta(0.5, 4, size), "ill": draw.random(size) < 0.3,
+                              "stage": draw.integers(1, 3, size)})
+        frame.mask(draw.random(frame.shape) < 0.05).to_csv(path, na_rep=draw.choice(["", "NA"]))
+    columns = {"age": EDGES, "ill": [False, True], "stage": ["1", "2"]}
+    options = {"ledgers": [ledger] * 2, "epsilon": 5} if seed % 2 else {}
+    found, pooled = study(paths, columns, **options).result(), pd.concat(map(pd.read_csv, paths))
+    assert [each.missing for each in found.values()] == pooled[[*columns]].isna().sum().tolist()
+    for name in "ill", "stage":
+        assert found[name].histogram == pooled[name].value_counts().sort_index().tolist()
+    age, ages = found["age"], pooled["age"].dropna()
+    assert age.histogram == np.histogram(ages, EDGES)[0].tolist()
+    assert (age.mean, age.variance) == pytest.approx((ages.mean(), ages.var()), rel=1e-4)
+
+
+def test_bad_lines_are_missing_with_noise_and_refused_without(fl, mesh, ledger, no_noise, tmp_path):
+    def ask(epsilon):
+        job = fl.Statistics.ask(mesh, {"größe": EDGES}, clients=1, epsilon=epsilon)
+        job.answer(path, fl.Policy({"größe": EDGES}), "a", ledger=epsilon and ledger,
+                   separator=";", decimal=",", encoding="windows-1252")
+        return job.result()["größe"]
+
+    path = tmp_path / "export.csv"
+    path.write_bytes(b'gr\xf6\xdfe;note\n1;"\n1;\x81\n1\n1;2;3\n1.234;\n' + b"12,5;\n62,5;\n" * 50)
+    with pytest.warns(MeshWarning, match="line 4, 5: the number of cells.*count as missing"):
+        found = ask(5)
+    assert (found.count, found.missing, found.mean) == (100, 5, 37.5)
+    with pytest.raises(ValueError, match="line 2: a cell has a stray quote"):
+        ask(None)
+
+
+def test_the_owner_is_warned_of_many_missing_or_clipped_values(study, ledger, no_noise):
+    ages = [10, 90] * 250
+    rest = {"gaps": [None] * 25 + ages[25:], "months": [10, 900] * 250}
+    with pytest.warns(MeshWarning, match="the table lacks it, but has 'Age'"):
+        job = study([{name: ages, **rest} for name in ("age", "age", "Age")],
+                    dict.fromkeys(["age", *rest], EDGES), ledgers=[ledger] * 3, epsilon=5)
+    with pytest.warns(MeshWarning) as told:
+        job.result()
+    missing, clipped = (str(each.message) for each in told)
+    assert "many values are missing in 'age' (about 500 of 1500);" in missing
+    assert "of 'months' (about 750 of 1500) lie outside" in clipped
+
+
+@pytest.mark.parametrize("epsilon", [None, 5])
+def test_a_site_is_told_that_its_earlier_answer_stands(study, fl, ledger, no_noise, epsilon):
+    own = epsilon and ledger
+    job = study([{"age": range(100)}], {"age": EDGES}, ledgers=[own], epsilon=epsilon)
+    with pytest.warns(MeshWarning, match="earlier answer stands") as told:
+        job.answer({"age": range(50)}, fl.Policy({"age": EDGES}), "site0", ledger=own)
+    assert (len(told), job.result()["age"].count) == (1, 100)
+    paid = [(each.job, each.client, each.purpose, each.steps) for each in ledger.charges()]
+    assert paid == ([(job.id, "site0", "statistics of age", 1)] if epsilon else [])
+
+
+def test_one_record_moves_each_sum_by_at_most_one_unit(fl, np, no_noise):
+    draw, policy = np.random.default_rng(6), fl.Policy({"x": [-1, 1]})
+    for odd in draw.choice([-1, 0, 1, 1e30, 1 - 1e-9], 200):
+        values = draw.integers(-8192, 8192, 5) / 8192  # Half of these sums are ties in rounding.
+        before, after = (policy.tally({"x": each}, "x", [-1, 1], no_noise)
+                         for each in (values, [*values, odd]))
+        assert abs(after.total - before.total) <= 1 and 0 <= after.squares - before.squares <= 1
+
+
 def test_bad_questions_are_refused(fl, mesh):
     for bins in (10, [1], [2, 1], [0, math.inf], ["a", "a"], [0, "a"]):
         with pytest.raises(ValueError, match="the bins of 'x'"):

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import random
 import secrets
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -23,6 +24,7 @@ from .randomness import reseed
 Arrays = Mapping[str, Array]
 
 ROUNDING = 1e-4  # Gradients that differ by a smaller share count as equal.
+ZERO, RECORDS_TRIED_FOR_ZERO = 1e-6, 200  # Terms that cancel leave a rounding error.
 
 
 @dataclass
@@ -55,11 +57,7 @@ class Gradients:
 
     def of_sample(self, weights: Arrays, sample: list[int]) -> Iterator[Array]:
         """Yields the gradients of those records in the sample that do not fail."""
-        return self._of_records(weights, self._shuffled(sample))
-
-    def _shuffled(self, sample: list[int]) -> Iterator[Any]:
-        # A random order limits the harm of state that is out of reach, such as a seeded generator.
-        return self._each(self._read, secrets.SystemRandom().sample(sample, len(sample)))
+        return self._of_records(weights, self._each(self._read, shuffled(sample)))
 
     def _of_records(self, weights: Arrays, records: Iterable[Any]) -> Iterator[Array]:
         return self._each(lambda record: self._compute(weights, record), records)
@@ -106,6 +104,18 @@ class Gradients:
                 "voids their privacy; use the global generators of torch, numpy or random"
             )
 
+    def warn_of_zeros(self, weights: Arrays) -> None:
+        """Finds a coupled loss whose conditions, such as `days > 30`, no made-up record meets."""
+        positions = range(0, self.count, 1 + self.count // RECORDS_TRIED_FOR_ZERO)
+        gradients = self._each(lambda at: self._compute(weights, self._read(at)), positions, seed=0)
+        are_zero = (bool(numpy.all(numpy.abs(each) < ZERO)) for each in gradients)
+        if next(are_zero, False) and all(are_zero):
+            warn(
+                "all records that were tried have a gradient of zero, so the budget may be spent "
+                "on noise alone. A loss that compares records, as Cox's does, or takes class "
+                "weights from its batch cannot work, because each record is seen alone"
+            )
+
     def _refuse_broken_code(self, weights: Arrays, template: Any) -> None:
         """Raises the error of code that works on no record at all, whether real or made up.
 
@@ -120,6 +130,11 @@ class Gradients:
                 return
         if self.failure:
             raise self.failure
+
+
+def shuffled(sample: list[int]) -> list[int]:
+    """A random order limits the harm of state that is out of reach, such as a seeded generator."""
+    return random.Random(secrets.randbits(256)).sample(sample, len(sample))
 
 
 def gap_between(first: Array, second: Array) -> float:

@@ -8,6 +8,7 @@ import os
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import astuple, dataclass, replace
+from datetime import datetime, timezone
 from pathlib import Path
 
 from ...base.errors import MeshError, logger, warn
@@ -20,6 +21,22 @@ PATIENCE_SECONDS = 60  # Another process holds the account only while it reads o
 
 class BudgetExceeded(MeshError):
     """A release was refused, because it would spend more privacy than is left."""
+
+
+@dataclass(frozen=True)
+class Charge:
+    """What one client has spent on one job, in `steps` noisy sums.
+
+    `epsilon` is at the ledger's δ, and `joined` is when the site joined the job. Release 0.4.0 did
+    not record the `client`, and releases up to 0.5.0 neither `purpose` nor `joined`.
+    """
+
+    job: str
+    client: str | None
+    epsilon: float
+    steps: int
+    purpose: str | None
+    joined: datetime | None
 
 
 @dataclass
@@ -46,6 +63,9 @@ class _Account:
                     f"this site sends nothing more to job {job}, because that would exceed {whose} "
                     f"budget of epsilon {budget.epsilon:g} at delta {budget.delta:g}"
                 )
+
+    def fingerprint(self, job: str) -> bytes:
+        return sha256(json.dumps([astuple(cost) for cost in self.costs(job)]).encode())
 
     def save(self, journal: Journal) -> None:
         charges = [[job, *astuple(cost)] for job, cost in self.charges]
@@ -87,6 +107,12 @@ class Ledger:
         costs = [cost for key, cost in charges if job in (None, key, key.partition("/")[0])]
         return epsilon_of(costs, delta or self.delta)
 
+    def charges(self) -> list[Charge]:
+        """Lists what the ledger has paid for, oldest first. `spent` is less than the sum of their
+        epsilons."""
+        account = self._read()
+        return [self._describe(key, account.costs(key)) for key in dict(account.charges)]
+
     def release(
         self,
         job: str,
@@ -101,19 +127,41 @@ class Ledger:
         A job that repeats its last `question` gets the same answer for free, also after a restart.
         The question must not depend on the records.
         """
-        asked, account = sha256(question), self._read()
+        asked = sha256(question)
+        self._read()  # A missing ledger must not get a new file.
         with closing(Journal(self.folder / f"{sha256(job.encode()).hex()}.db")) as last:
-            answer = last.entries.get("answer", b"")
-            if last.entries.get("checksum") == sha256(asked + answer):
+            answer, account = last.entries.get("answer", b""), self._read()
+            checksum = sha256(asked + answer)
+            if last.entries.get("checksum") in (checksum, checksum + account.fingerprint(job)):
                 logger.info("job %s gets the answer that it was already charged for", job)
                 return answer
-            account.charge(job, cost, limit)  # This is not saved, and only spares vain work.
+            account.charge(job, cost, limit)  # This is not saved yet.
             answer = compute()
+            checksum = sha256(asked + answer)
+            # This copy becomes valid with the charge, so a crash cannot lose a paid answer.
+            last.replace(answer=answer, checksum=checksum + account.fingerprint(job))
             with self._open() as (journal, account):
                 account.charge(job, cost, limit)
                 account.save(journal)
-            last.replace(answer=answer, checksum=sha256(asked + answer))
+            last.replace(answer=answer, checksum=checksum)  # Earlier releases know only this form.
         return answer
+
+    def _describe(self, key: str, costs: list[Cost]) -> Charge:
+        job, _, client = key.partition("/")
+        with closing(self._notes_on(job)) as journal:
+            notes = {name: text.decode() for name, text in journal.entries.items()}
+        return Charge(
+            job,
+            client or json.loads(notes.get("names", "[null]"))[0],
+            epsilon_of(costs, self.delta),
+            sum(cost.steps for cost in costs),
+            notes.get("purpose"),
+            datetime.fromisoformat(notes["joined"]) if "joined" in notes else None,
+        )
+
+    def _notes_on(self, job: str) -> Journal:
+        # Notes have their own file, because release 0.4.0 would drop them from the account.
+        return Journal(self.folder / f"{sha256(job.encode()).hex()}.clients.db", PATIENCE_SECONDS)
 
     def _read(self) -> _Account:
         with self._open() as (_, account):
@@ -146,14 +194,14 @@ class Payer:
     The first client's key is the job's id, under which release 0.4.0 kept charges and answers.
     """
 
-    def __init__(self, ledger: object, job: str, client: str, limit: Budget) -> None:
+    def __init__(
+        self, ledger: object, job: str, client: str, limit: Budget, purpose: str = "training"
+    ) -> None:
         if not isinstance(ledger, Ledger):
             raise TypeError(f"ledger must be privacy.Ledger(FOLDER), not {type(ledger).__name__}")
         self._ledger, self._limit = ledger, limit
         has_paid = bool(ledger._read().costs(job))
-        # The names have their own file, because release 0.4.0 would drop them from the account.
-        path = ledger.folder / f"{sha256(job.encode()).hex()}.clients.db"
-        with closing(Journal(path, PATIENCE_SECONDS)) as journal:
+        with closing(ledger._notes_on(job)) as journal:
             names = json.loads(journal.entries.get("names", b"[]"))
             if has_paid and not names:
                 logger.warning(
@@ -162,15 +210,21 @@ class Payer:
                     job,
                     client,
                 )
+            elif not names:
+                now = datetime.now(timezone.utc).isoformat(timespec="seconds")
+                journal.add(purpose=purpose.encode(), joined=now.encode())
             if client not in names:
                 names.append(client)
-                journal.replace(names=json.dumps(names).encode())
+                journal.add(names=json.dumps(names).encode())
         self._keys = [job, *(f"{job}/{name}" for name in names[1:])]
         self._key: str = self._keys[names.index(client)]
 
     def release(self, question: bytes, cost: Cost, compute: Callable[[], bytes]) -> bytes:
         """Calls `Ledger.release` for this client."""
         return self._ledger.release(self._key, question, cost, compute, self._limit)
+
+    def has_paid(self) -> bool:
+        return bool(self._ledger._read().costs(self._key))
 
     def claim(self) -> dict[str, float]:
         """Returns the query that tells the job what this client has spent on it."""

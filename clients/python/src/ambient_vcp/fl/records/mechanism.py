@@ -18,6 +18,7 @@ from ..tensors import Array
 
 LARGEST_SIGMA = 2**29  # The sampler's limit is twice as high.
 FINEST_GRID = 2**24  # the most integer steps that the clipping norm is divided into
+RECORDS_IN_32_BITS = (2**31 - 1) // FINEST_GRID
 CHUNK_VALUES = 1 << 18
 
 
@@ -47,14 +48,20 @@ def noisy_sum(
     were finite and so are in it. That number has no noise, and must not leave the site."""
     grid = min(FINEST_GRID, math.floor(LARGEST_SIGMA / noise_multiplier) - 1)
     total, used = numpy.zeros(size, numpy.int64), 0
+    # Integers of 32 bits are faster, so they hold the sum of the last few records.
+    recent, steps = numpy.zeros((2, size), numpy.int32)
     for vector in vectors:
         values = numpy.asarray(vector, numpy.float64)
         with numpy.errstate(all="ignore"):
-            norm = float(numpy.linalg.norm(values))
+            norm = math.sqrt(values.dot(values))
         if not math.isfinite(norm):
             # A NaN in the update, or an error, would show that this record exists.
             continue
         used += 1
         # The margin covers rounding in the norm. Truncation towards zero cannot raise the norm.
-        total += (values * (grid * (1 - 2**-20) / max(norm, clip))).astype(numpy.int64)
-    return add_noise(total, grid, noise_multiplier) * (clip / grid), used
+        scale = grid * (1 - 2**-20) / max(norm, clip)
+        recent += numpy.multiply(values, scale, out=steps, casting="unsafe")
+        if used % RECORDS_IN_32_BITS == 0:
+            total += recent
+            recent[:] = 0
+    return add_noise(total + recent, grid, noise_multiplier) * (clip / grid), used

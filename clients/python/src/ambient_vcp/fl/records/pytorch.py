@@ -35,6 +35,7 @@ def train_torch(
     """
     from .torch_gradients import TorchGradients  # These import PyTorch.
     from .torch_loss import RecordLoss
+    from .torch_recipes import Sizes
 
     round, torch = current_round(), import_module("torch")
     if at_once < 1:
@@ -43,6 +44,8 @@ def train_torch(
     aliases = _trained(state, round)
     names = list(aliases)
     _set_training_mode(net)
+    if any(name.endswith(("weight_u", "._u")) for name, _ in net.named_buffers()):
+        warn("spectral_norm stops normalising, because private training does not update buffers")
     # The optimiser works on copies, because a layer may write what it sees into its weights.
     copies = [torch.tensor(round.start[name]).double().requires_grad_() for name in names]
     made = _optimizer_for(optimizer, [state[name] for name in names], copies)
@@ -58,8 +61,8 @@ def train_torch(
         }
 
     record_loss = RecordLoss(net, loss, state, names, is_batched=at_once > 1)
-    width = min(at_once, int(round.plan.batch_size))
-    result = round.train(names, TorchGradients(record_loss, dataset, width), step)
+    sizes = Sizes(round.plan.batch_size, at_once)
+    result = round.train(names, TorchGradients(record_loss, dataset, sizes), step)
     record_loss.load(result)
     return result
 

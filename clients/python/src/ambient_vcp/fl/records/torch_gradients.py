@@ -3,100 +3,118 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
+from itertools import chain, islice
 from typing import Any
 
 import numpy
 import torch
+from torch.utils.data import default_collate
 
-from ...base.errors import warn
+from ...base.errors import warn, warn_of_difference
+from ..advice import warn_of_repeats
 from ..tensors import Array
-from .forms import form_of, map_fields
-from .gradients import Arrays, Gradients, Survey
-from .randomness import reseed
+from .forms import blank, form_of, map_fields
+from .gradients import Arrays, Gradients, Survey, shuffled
+from .torch_datasets import Table, declared_template, has_foreign_subset
 from .torch_loss import RecordLoss
-from .torch_trials import Trial
-
-# With fewer records or more values at a time, vmap is slower than a loop.
-LEAST_WIDTH, MOST_VALUES = 4, 1 << 21
+from .torch_recipes import Recipe, Sizes
+from .torch_trials import trial_weights
 
 
 class TorchGradients(Gradients):
-    """Computes at most `width` gradients at a time."""
+    """Reads records, and computes each gradient by the recipe for its record's form."""
 
-    def __init__(self, loss: RecordLoss, dataset: Any, width: int) -> None:
-        super().__init__(len(dataset), lambda position: dataset[position], loss.gradient)
+    def __init__(self, loss: RecordLoss, dataset: Any, sizes: Sizes) -> None:
+        super().__init__(len(dataset), lambda position: dataset[position], self._gradient)
         self._loss = loss
         self._dataset = dataset
-        self._width = min(width, MOST_VALUES // sum(map(torch.numel, loss.trained.values())))
-        self._is_vectorised: dict[str, bool] = {}  # by form
+        self._table = Table.of(dataset)
+        self._template = declared_template(dataset)
+        self._sizes = sizes
+        self._recipes: dict[str, Recipe] = {}  # by form
 
     def prepare(self, weights: Arrays, survey: Survey) -> None:
-        super().prepare(weights, survey)
-        self._start = weights
-        trial = Trial(self._loss, weights, _declared_template(self._dataset) or survey.template)
-        if not trial.records:
-            if self.count:
-                warn(
-                    "the loss fails on made-up records, so it was not checked for coupling "
-                    "records; it sees each record alone"
-                )
-        elif trial.couples_records():
-            raise ValueError(
-                "one record's loss depends on other records of the batch, as in a Cox, ranking or "
-                "contrastive loss, in mixup, or through the batch's mean or size. Private training "
-                "sees each record alone, so use a loss of single records. Nothing was charged"
+        if has_foreign_subset(self._dataset):
+            warn_of_difference(
+                "the dataset is a Subset that privacy.split did not choose. With random_split, "
+                "train_test_split or a range of rows, one patient changes which others are "
+                "trained on, and the noise does not cover that. Use Subset(dataset, part) with an "
+                "unchanged part from privacy.split(ids), and one id for each record of the dataset"
             )
+        self._weights = trial_weights(self._loss, weights)
+        is_first_round = survey.count is None
+        super().prepare(weights, survey)
+        template = self._template or survey.template
+        if template is not None and (recipe := self._recipe_for(template)):
+            recipe.check(is_first_round)
+        elif self.count:
+            warn("no records like these can be made up, so the loss was not checked for coupling")
 
     def of_sample(self, weights: Arrays, sample: list[int]) -> Iterator[Array]:
-        waiting: dict[str, list[Any]] = {}
-        for record in self._shuffled(sample):
-            if (form := self._vectorised_form(record)) is None:
+        if self._table and (recipe := self._recipe_for(self._template)) and recipe.width:
+            positions = iter(shuffled(sample))
+            while part := list(islice(positions, recipe.width)):
+                yield from self._vectorised(weights, recipe, part, self._table.batch, self._read)
+        else:
+            yield from self._by_form(weights, sample)
+
+    def _by_form(self, weights: Arrays, sample: list[int]) -> Iterator[Array]:
+        waiting: dict[Recipe, list[Any]] = {}
+        for record in self._each(self._read, shuffled(sample)):
+            if not (recipe := self._recipe_for(record)) or not recipe.width:
                 yield from self._of_records(weights, [record])
                 continue
             # A dataset may read every record into the same buffer.
-            waiting.setdefault(form, []).append(map_fields(_copy_of, record))
-            if len(waiting[form]) == self._width:
-                yield from self._vectorised(weights, waiting.pop(form))
-        for records in waiting.values():
-            yield from self._vectorised(weights, records)
+            waiting.setdefault(recipe, []).append(map_fields(_copy_of, record))
+            if len(waiting[recipe]) == recipe.width:
+                yield from self._vectorised(weights, recipe, waiting.pop(recipe))
+        for recipe, records in waiting.items():
+            yield from self._vectorised(weights, recipe, records)
 
-    def _vectorised_form(self, record: Any) -> str | None:
-        """Returns the record's form if vmap works for it. Each form has its own trial, so that no
-        record has a say in how another's gradient is computed."""
-        if self._width < LEAST_WIDTH:
+    def _recipe_for(self, record: Any) -> Recipe | None:
+        try:
+            if (form := form_of(record)) not in self._recipes:
+                template = blank(record)
+                self._recipes[form] = Recipe(self._loss, self._weights, template, self._sizes)
+            return self._recipes[form]
+        except Exception:  # A record can be any object.
             return None
-        with suppress(Exception):  # A record can be any object.
-            if (form := form_of(record)) not in self._is_vectorised:
-                self._is_vectorised[form] = Trial(self._loss, self._start, record).can_vectorise()
-            if self._is_vectorised[form]:
-                return form
-        return None
 
-    def _vectorised(self, weights: Arrays, records: list[Any]) -> list[Array]:
-        """Always fills the width, so that other records do not even choose a record's kernels."""
-        reseed()
-        filled = records + records[:1] * (self._width - len(records))
+    def _gradient(self, weights: Arrays, record: Any) -> Array:
+        return (self._recipe_for(record) or self._loss).gradient(weights, record)
+
+    def _vectorised(
+        self,
+        weights: Arrays,
+        recipe: Recipe,
+        items: list[Any],
+        collate: Callable[[list[Any]], Any] = default_collate,
+        read: Callable[[Any], Any] = lambda record: record,
+    ) -> Iterator[Array]:
+        """Always fills the width, so that other records do not even choose a record's kernels.
+        The `items` are records, or the positions of records."""
         with suppress(Exception):
-            return list(self._loss.gradients(weights, filled, "different")[: len(records)])
-        if len(records) == 1:
-            return list(self._of_records(weights, records))
-        return self._vectorised(weights, records[::2]) + self._vectorised(weights, records[1::2])
+            batch = collate(items + items[:1] * (recipe.width - len(items)))
+            return islice(recipe.gradients(weights, batch), len(items))
+        if len(items) == 1:
+            return self._of_records(weights, self._each(read, items))
+        return chain.from_iterable(
+            self._vectorised(weights, recipe, half, collate, read)
+            for half in (items[::2], items[1::2])
+        )
 
-
-def _declared_template(dataset: Any) -> tuple[Any, ...] | None:
-    """Returns a record of zeros if the dataset has a form even when it is empty."""
-    if type(dataset) is torch.utils.data.Subset:
-        return _declared_template(dataset.dataset)
-    if type(dataset) is torch.utils.data.ConcatDataset:
-        return _declared_template(dataset.datasets[0])
-    if type(dataset) is torch.utils.data.TensorDataset:
-        return tuple(each.new_zeros(each.shape[1:]) for each in dataset.tensors)
-    return None
+    def _survey(self) -> Any:
+        if self._table is None:
+            return super()._survey()
+        warn_of_repeats(self._table.digests())
+        return self._template if self.count else None
 
 
 def _copy_of(field: Any) -> Any:
     if isinstance(field, numpy.ndarray):
         return field.copy()
-    return field.detach().clone() if torch.is_tensor(field) else field
+    if torch.is_tensor(field):
+        return (field.detach() if field.requires_grad else field).clone()
+    return field

@@ -14,7 +14,6 @@ import torch
 from torch.utils.data import default_collate
 
 from ..tensors import Array
-from .forms import map_fields
 from .gradients import Arrays
 
 # A frozen tensor with more values is restored only if PyTorch has noticed a write to it.
@@ -71,9 +70,14 @@ class RecordLoss:
         if shape[:1] != (records,) or losses.numel() != records:
             raise ValueError(
                 f"loss must return one value for each record, but has the shape {shape} for "
-                f'{records} records: use reduction="none"'
+                f'{records} records: use reduction="none", and give outputs and labels one shape'
             )
         return losses.reshape(records)
+
+    def values(self, weights: Arrays, records: list[Any]) -> Array:
+        """Returns the loss of each record in a batch."""
+        with self.at(weights):
+            return to_numpy(self.losses(default_collate(records), len(records)).detach())
 
     def gradient(self, weights: Arrays, record: Any) -> Array:
         """Returns one record's gradient."""
@@ -94,25 +98,9 @@ class RecordLoss:
             ]
             return torch.cat([part.reshape(-1) for part in parts]).cpu().double().numpy()
 
-    def gradients(self, weights: Arrays, records: list[Any], randomness: str) -> Array:
-        """Returns a row for each record. `vmap` lets no operation see more than one of them."""
-        whole = torch.nn.ModuleList([self.net])
-        whole.forward = lambda pair: self.losses(pair, 2)[0]
-        paths = {id(each): path for path, each in whole.named_parameters()}
-        fixed = {path: each.detach() for path, each in whole.named_parameters()}
-        trained = {paths[id(each)]: each.detach() for each in self.trained.values()}
 
-        def loss_of(parameters: dict[str, Any], record: Any) -> Any:
-            pair = map_fields(lambda field: torch.stack([field, field]), record)
-            return torch.func.functional_call(whole, fixed | parameters, (pair,))
-
-        for_each = torch.vmap(torch.func.grad_and_value(loss_of), (None, 0), randomness=randomness)
-        with self.at(weights):
-            parts, values = for_each(trained, default_collate(records))
-        if values.requires_grad:
-            raise ValueError("vmap cannot follow a parameter that the loss holds on its own")
-        rows = [part.reshape(len(records), -1) for part in parts.values()]
-        return torch.cat(rows, dim=1).cpu().double().numpy()
+def to_numpy(tensor: Any) -> Array:
+    return (tensor if tensor.dtype == torch.float64 else tensor.float()).cpu().numpy()
 
 
 class _Snapshot:

@@ -6,7 +6,6 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ...base.errors import MeshError, warn
@@ -16,12 +15,13 @@ from ..cells import meaning_of
 from ..client import QUICK, SLOW
 from ..job import Job
 from ..progress import Progress
+from .csv_files import Format
 from .evaluation import Evaluation
 from .policy import Policy
 from .question import Question
-from .respondent import respondent_for
+from .respondent import Respondent
 from .summary import Errors, Summary
-from .tables import Table
+from .tables import MANY_MISSING, Table
 from .tally import (
     LARGEST_NUMBER,
     Columns,
@@ -109,18 +109,33 @@ class Statistics(Job):
         ledger: Ledger | None = None,
         site: Site | None = None,
         charter: str | None = None,
+        separator: str = ",",
+        decimal: str = ".",
+        encoding: str = "utf-8",
     ) -> None:
-        """Sends what `policy` allows of a pandas DataFrame or a dict of columns, and returns when
-        the job has ended. A site with a `ledger` answers only with noise. The other arguments are
-        those of `join`."""
-        if not hasattr(table, "keys") or not isinstance(policy, Policy):
-            raise TypeError("answer needs a DataFrame or a dict of columns, and an fl.Policy")
-        self._join(partial(respondent_for, table, policy, ledger), client, site, charter)
+        """Sends what `policy` allows of a table, and returns when the job has ended. A site with a
+        `ledger` answers only with noise. Only its first answer counts, so call `policy.check`
+        beforehand. `client`, `site` and `charter` are those of `join`.
+
+        `table` is a pandas DataFrame, a dict of columns, or the path of a CSV file with this
+        `separator`, `decimal` mark and `encoding`. Each line below the header is one record. A bad
+        line counts as missing with noise, and raises ValueError without it.
+        """
+        if not isinstance(policy, Policy):
+            raise TypeError(f"policy must be an fl.Policy, not {type(policy).__name__}")
+        respondent = Respondent(table, Format(separator, decimal, encoding), policy, ledger)
+        self._join(respondent.learner_for, client, site, charter)
+        if not respondent.is_settled:
+            warn(
+                f"job {self.id} has ended without this table; if this site has already answered, "
+                "that earlier answer stands"
+            )
 
     def result(self) -> dict[str, Summary]:
         """Waits for the sites, and returns each column's statistics. Warns of the columns that are
         left out because some site could not answer, of withheld records, of values that match no
-        category, and of figures that noise swamps. Raises MeshError if the job pauses or stops."""
+        category, and with noise of many missing values, clipped values and swamped figures. Raises
+        MeshError if the job pauses or stops."""
         totals = self._totals()
         summaries = {name: totals.summary(name, totals.question.groups) for name in totals.sums}
         _warn_of_flaws({repr(name): summary for name, summary in summaries.items()})
@@ -230,7 +245,30 @@ class _Totals:
         return replace(summary, epsilon=privacy.get("epsilon"), delta=privacy.get("delta"))
 
 
+def _warn_of_lost_values(summaries: dict[str, Summary]) -> None:
+    """Sites that add noise cannot report faults of their tables, so these show only in totals."""
+    missing, clipped = [], []
+    for title, each in summaries.items():
+        records, margin = each.count + each.missing, MARGIN * each.cell_error
+        share = min(MANY_MISSING, 0.5 / each.sites)  # One faulty site among many must show too.
+        if each.missing > max(margin, share * records):
+            missing.append(f"{title} (about {each.missing} of {records})")
+        if not are_categories(each.bins) and max(each.below, each.above) > margin:
+            clipped.append(f"{title} (about {each.below + each.above} of {each.count})")
+    if missing:
+        warn(
+            f"many values are missing in {some_of(missing)}; a site may have another name for the "
+            "column or another file format, which Policy.check shows there at no cost"
+        )
+    if clipped:
+        warn(
+            f"values of {some_of(clipped)} lie outside the bins, and count as the outer edges in "
+            "the mean and the variance"
+        )
+
+
 def _warn_of_flaws(summaries: dict[str, Summary]) -> None:
+    _warn_of_lost_values({title: each for title, each in summaries.items() if each.cell_error})
     swamped = []
     for title, each in summaries.items():
         if each.withheld:

@@ -11,6 +11,8 @@ import numpy
 
 from ..records.mechanism import add_noise
 from ..tensors import Array
+from .checking import check_table
+from .csv_files import Format
 from .tables import Table, check_same_order, read_privately, read_strictly
 from .tally import (
     LARGEST_VALUE,
@@ -29,6 +31,7 @@ SOLVABLE_VALUES = 3
 # all closer values together. Statistical offices call such a test a dominance rule.
 DOMINANCE = 10
 GRID = 2**12  # With noise, each record adds at most this to three integers for each column.
+FINER = 2**18  # Values are added on a grid that is this much finer, and then their sum is rounded.
 
 
 class Noise(NamedTuple):
@@ -63,6 +66,16 @@ class Policy:
             raise ValueError(f"min_cell must be a whole number from 0, not {min_cell!r}")
         self.columns = read_columns(columns)
         self.min_cell = int(min_cell)
+
+    def check(
+        self, table: Table, *, separator: str = ",", decimal: str = ".", encoding: str = "utf-8"
+    ) -> list[str]:
+        """Returns a sentence for each problem that a noisy answer from this table would have, and
+        suggests a CSV file's format. The arguments are those of `Statistics.answer`.
+
+        This sends and spends nothing. The sentences quote records, so keep them at the site.
+        """
+        return list(check_table(table, self.columns, Format(separator, decimal, encoding)))
 
     def tally(
         self, table: Table, name: str, bins: Bins, noise: Noise | None = None
@@ -200,6 +213,13 @@ def _suppress(values: Array, cells: Array, least: int) -> Array:
     return values[numpy.concatenate(picked)]
 
 
+def _sum_on_grid(values: Array) -> int:
+    """Adds values from -1 to 1, of which each moves the result by at most GRID. Rounding each to
+    that grid would bias the mean of many equal values by more than its stated error."""
+    total = int(numpy.rint(values * (GRID * FINER)).astype(numpy.int64).sum())
+    return (total + FINER // 2) // FINER
+
+
 def _noisy_tally(values: Array, bins: Bins, own: Any, noise: Noise) -> Tally:
     """Clips the values to the policy's bins, and adds noise to their counts and sums."""
     present = values[numpy.abs(values) < LARGEST_VALUE]
@@ -209,8 +229,8 @@ def _noisy_tally(values: Array, bins: Bins, own: Any, noise: Noise) -> Tally:
     exact = [
         (values.size - present.size) * GRID,
         *_histogram(present, bins) * GRID,
-        numpy.rint(scaled * GRID).sum(),
-        numpy.rint((2 * scaled**2 - 1) * GRID).sum(),
+        _sum_on_grid(scaled),
+        _sum_on_grid(2 * scaled**2 - 1),
     ]
     noisy = noise.add_to(numpy.array(exact, numpy.int64))
     *counts, first, second = (Fraction(each, GRID) for each in noisy.tolist())

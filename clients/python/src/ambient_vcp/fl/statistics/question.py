@@ -56,6 +56,9 @@ class Question:
             {"by": self.by} if self.by else {}
         )
 
+    def describe(self) -> str:
+        return " by ".join([f"statistics of {', '.join(self.columns)}", *self.by])
+
     @property
     def groups(self) -> list[str | None]:
         """The categories of `by`, and then None for all other records."""

@@ -10,6 +10,7 @@ from functools import partial
 
 from ...base.errors import MeshError, warn
 from ..learner import Learner, Terms, Weights
+from .csv_files import Format, csv_file
 from .policy import Policy
 from .question import Question
 from .tables import Table, check_repeated_rows
@@ -19,7 +20,7 @@ Sums = dict[str, list[int]]  # by tensor
 
 
 @dataclass(frozen=True)
-class _Respondent(Learner):
+class _PayingLearner(Learner):
     """Tells the job what the answer has cost, so that the round's receipt shows it."""
 
     spent: Callable[[], dict[str, float]]
@@ -28,40 +29,69 @@ class _Respondent(Learner):
         return self.spent()
 
 
-def respondent_for(
-    table: Table, policy: Policy, ledger: object, terms: Terms, client: Callable[[], str]
-) -> Learner:
-    question, is_secure = Question.of(terms), bool(terms.get("secure"))
-    compute = partial(_sums, table, policy, question, is_secure)
-    if ledger is None:
+class Respondent:
+    """One call of `Statistics.answer`. `is_settled` says that the table has been used, or that the
+    site has been told why not."""
+
+    def __init__(self, table: Table, format: Format, policy: Policy, ledger: object) -> None:
+        self._policy, self._ledger = policy, ledger
+        self.is_settled = False
+        if file := csv_file(table, format):
+            _report(file.faults(policy.columns), has_noise=ledger is not None)
+            table = file.table(policy.columns)
+        self._table = table
+
+    def learner_for(self, terms: Terms, client: Callable[[], str]) -> Learner:
+        question = Question.of(terms)
+        if self._ledger is not None:
+            return self._paying_learner(question, terms, client)
         if question.privacy:
             raise MeshError("these statistics ask for noise; pass this site's ledger=")
-        return Learner(partial(_update, compute), None)
+        return Learner(partial(_update, partial(self._compute, question, terms)), None)
 
-    from ..records.accounting import Cost
-    from ..records.ledger import Payer
+    def _paying_learner(
+        self, question: Question, terms: Terms, client: Callable[[], str]
+    ) -> Learner:
+        from ..records.accounting import Cost
+        from ..records.ledger import Payer
 
-    cost = Cost(question.noise.multiplier)
-    payer = Payer(ledger, terms["job_id"], client(), question.budget)
-    if all(policy.obstacle_to_noise(*each, question.by) for each in question.columns.items()):
-        # This answer follows from the policy alone, so it is free.
-        return _Respondent(partial(_update, compute), None, payer.claim)
-    payer.check_fit(cost, rounds=1)
-    check_repeated_rows(table)
-    # Without groups, these are the bytes by which release 0.4.0 saved its answers.
-    asked = [
-        question.columns,
-        question.privacy,
-        policy.columns,
-        not is_secure,
-        *question.by.items(),
-    ]
+        policy, compute = self._policy, partial(self._compute, question, terms)
+        cost, job, name = Cost(question.noise.multiplier), terms["job_id"], client()
+        payer = Payer(self._ledger, job, name, question.budget, question.describe())
+        if payer.has_paid():
+            self.is_settled = True
+            warn(
+                f"{name!r} has already answered job {job}. That earlier answer stands, and this "
+                "table is not used; if it has changed, ask the owner for a new job"
+            )
+        if all(policy.obstacle_to_noise(*each, question.by) for each in question.columns.items()):
+            # This answer follows from the policy alone, so it is free.
+            return _PayingLearner(partial(_update, compute), None, payer.claim)
+        payer.check_fit(cost, rounds=1)
+        check_repeated_rows(self._table)
+        # Without groups, these are the bytes by which release 0.4.0 saved its answers.
+        asked = [question.columns, question.privacy, policy.columns, not terms.get("secure")]
+        key = json.dumps([*asked, *question.by.items()]).encode()
 
-    def release() -> Sums:
-        key = json.dumps(asked).encode()
-        return dict(json.loads(payer.release(key, cost, lambda: json.dumps(compute()).encode())))
+        def release() -> Sums:
+            answer = payer.release(key, cost, lambda: json.dumps(compute()).encode())
+            return dict(json.loads(answer))
 
-    return _Respondent(partial(_update, release), None, payer.claim)
+        return _PayingLearner(partial(_update, release), None, payer.claim)
+
+    def _compute(self, question: Question, terms: Terms) -> Sums:
+        self.is_settled = True
+        return _sums(self._table, self._policy, question, bool(terms.get("secure")))
+
+
+def _report(faults: list[str], has_noise: bool) -> None:
+    """With noise, a file's faults are only warned of, because a refusal would reveal a record."""
+    if not faults:
+        return
+    message = f"{'; '.join(faults)}. Policy.check suggests the file's separator and encoding"
+    if not has_noise:
+        raise ValueError(message)
+    warn(f"{message}. Bad lines count as missing, and of equal headers the first counts")
 
 
 def _update(compute: Callable[[], Sums], _: Weights) -> tuple[dict[str, list[float]], int]:
@@ -80,7 +110,12 @@ def _sums(table: Table, policy: Policy, question: Question, is_secure: bool) -> 
         tensors = question.tensors(name)
         if isinstance(tallies, Obstacle):
             asked = " by ".join(map(repr, [name, *question.by]))
-            warn(f"this site does not answer for the column {asked}: {tallies.value}")
+            reason = tallies.value
+            if tallies is Obstacle.OTHER_BINS:
+                wanted = {name: bins, **question.by}
+                offered = {each: policy.columns.get(each) for each in wanted}
+                reason += f", namely {offered}, while the question has {wanted}"
+            warn(f"this site does not answer for the column {asked}: {reason}")
             sums.update({tensor: encode_obstacle(tallies, bins) for tensor in tensors})
         else:
             sums.update(zip(tensors, (each.encode(is_secure) for each in tallies), strict=True))

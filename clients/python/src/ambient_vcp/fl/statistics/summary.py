@@ -4,10 +4,14 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from ...base.errors import warn
+from .quantiles import Quantiles
 from .tally import Bins, Tally, are_categories, count_cells
+
+SWAMPED_SHARE = 1 / 8  # A quantile says little if its error is this share of the bins' whole range.
 
 
 class Errors(NamedTuple):
@@ -40,10 +44,19 @@ class Errors(NamedTuple):
         radius = (float(bins[-1]) - float(bins[0])) / 2
         m = 1.0 if math.isnan(mean) else min(abs((mean - float(bins[0])) / radius - 1), 1.0)
         v = 0.0 if math.isnan(variance) else min(variance / radius**2, 1 - m**2)
-        of_mean = math.sqrt(1 + cells * m**2)
-        of_variance = math.sqrt(1 / 4 + 4 * m**2 + cells * (1 / 2 + m**2 - v) ** 2)
         unit = cell_error / count
-        return Errors(*counts, radius * unit * of_mean, radius**2 * unit * of_variance)
+
+        def of_mean(m: float) -> float:
+            return unit * math.sqrt(1 + cells * m**2)
+
+        def of_variance(m: float, v: float) -> float:
+            return unit * math.sqrt(1 / 4 + 4 * m**2 + cells * (1 / 2 + m**2 - v) ** 2)
+
+        # A count that is too high also shrinks these estimates, so they take the worst mean and
+        # variance within two errors.
+        far, reach = min(m + 2 * of_mean(m), 1.0), 2 * of_variance(m, v)
+        worst = max(of_variance(far, max(v - reach, 0.0)), of_variance(m, min(v + reach, 1 - m**2)))
+        return Errors(*counts, radius * of_mean(far), radius**2 * worst)
 
 
 @dataclass(frozen=True)
@@ -60,6 +73,9 @@ class Summary:
     The errors are the standard errors of that noise, and 0 without it. `cell_error` is that of
     `missing`, `below`, `above` and each count of the histogram. Those of the mean and the variance
     are NaN unless the question has numeric bins.
+
+    Counts that noise has made negative are raised to zero, so their sums are too large. With
+    noise, `noisy_cells` has `below`, the histogram and `above` as the sites sent them.
     """
 
     sites: int
@@ -78,6 +94,7 @@ class Summary:
     count_error: float = 0.0
     mean_error: float = 0.0
     variance_error: float = 0.0
+    noisy_cells: tuple[int, ...] = field(default=(), repr=False, compare=False)
 
     @staticmethod
     def of(tally: Tally, bins: Bins, sites: int, cell_error: float) -> Summary:
@@ -96,7 +113,8 @@ class Summary:
         below, *histogram, above = cells if bins else (0, 0)
         figures = count, missing, tally.withheld, mean, variance, bins, histogram, below, above
         errors = Errors.of(cell_error, bins, count, mean, variance)
-        return Summary(sites, *figures, **errors._asdict())
+        noisy_cells = tuple(tally.cells) if cell_error and bins else ()
+        return Summary(sites, *figures, **errors._asdict(), noisy_cells=noisy_cells)
 
     @property
     def std(self) -> float:
@@ -104,42 +122,40 @@ class Summary:
 
     @property
     def std_error(self) -> float:
-        # The last term keeps this finite where noise has pushed the variance to zero.
-        error = self.variance_error
-        return error and error / math.sqrt(4 * self.variance + error)
+        if not 0 < self.variance_error < math.inf:
+            return self.variance_error
+        # A root is far from linear near zero, so this takes the roots of the variance's interval.
+        low = math.sqrt(max(self.variance - 2 * self.variance_error, 0))
+        high = math.sqrt(self.variance + 2 * self.variance_error)
+        return max(self.std - low, high - self.std) / 2
 
     def quantile(self, q: float) -> float:
         """Estimates a quantile to within a bin's width. It is infinite if it lies outside the
-        bins."""
+        bins. Warns if noise swamps it, or if its error looks better than its bin allows."""
+        quantiles, error = self._quantiles(q), self.quantile_error(q)
+        value = quantiles.value(q)
+        if math.isfinite(value) and error > SWAMPED_SHARE * quantiles.span:
+            warn(
+                f"noise swamps the quantile {q:g} ({value:.3g} ± {error:.2g}); fewer bins, closer "
+                "outer edges or a larger epsilon give smaller errors"
+            )
+        elif self.cell_error and quantiles.is_coarse_at(value):
+            warn(
+                f"the quantile {q:g} may lie anywhere in its bin, which has most of the values; "
+                "its error covers only the noise, so ask with narrower bins"
+            )
+        return value
+
+    def quantile_error(self, q: float) -> float:
+        """Estimates how far noise moves a quantile, apart from the error of the bin's width. It is
+        infinite if the quantile may lie outside the bins."""
+        quantiles = self._quantiles(q)
+        return quantiles.error(q, self.cell_error) if self.cell_error else 0.0
+
+    def _quantiles(self, q: float) -> Quantiles:
         if self.bins is None or are_categories(self.bins):
             raise ValueError("a quantile needs a column that was asked for with numeric bins")
         if not 0 <= q <= 1:
             raise ValueError(f"a quantile must be from 0 to 1, not {q!r}")
-        count = self.below + sum(self.histogram) + self.above
-        if count == 0:
-            return math.nan
-        rank, share = divmod(q * (count - 1), 1)
-        edges = [float(edge) for edge in self.bins]
-        lower = self._value_at(rank, edges)
-        return (1 - share) * lower + share * self._value_at(rank + 1, edges) if share else lower
-
-    def quantile_error(self, q: float) -> float:
-        """Estimates how far noise moves a quantile, apart from the error of the bin's width."""
-        value = self.quantile(q)
-        if not self.count_error:
-            return 0.0
-        if not (self.count and math.isfinite(value)):
-            return math.inf
-        shift = max(q, 1 - q) * self.count_error / self.count
-        return (self.quantile(min(q + shift, 1)) - self.quantile(max(q - shift, 0))) / 2
-
-    def _value_at(self, rank: float, edges: list[float]) -> float:
-        """Returns the value of this rank, if each bin's values are spread evenly."""
-        rank -= self.below
-        if rank < 0:
-            return -math.inf
-        for count, low, high in zip(self.histogram, edges, edges[1:], strict=False):
-            if rank < count:
-                return low + (high - low) * (rank + 0.5) / count
-            rank -= count
-        return math.inf
+        cells = self.noisy_cells or (self.below, *self.histogram, self.above)
+        return Quantiles([float(edge) for edge in self.bins], cells)

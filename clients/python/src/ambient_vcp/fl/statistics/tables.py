@@ -7,6 +7,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterator, Sized
 from contextlib import suppress
+from difflib import get_close_matches
 from typing import Any
 
 import numpy
@@ -15,9 +16,11 @@ from ...base.errors import warn
 from ..advice import warn_of_repeats
 from ..cells import DATES, is_missing, is_number, meaning_of, number_in
 from ..tensors import Array
+from .csv_files import FileTable
 from .tally import LARGEST_VALUE, Bins, Obstacle, are_categories
 
 Table = Any  # a pandas DataFrame, or a dict of columns by name
+MANY_MISSING = 0.1  # A larger share of missing values is pointed out.
 
 
 def read_strictly(table: Table, name: str, bins: Bins) -> Array | Obstacle:
@@ -32,6 +35,7 @@ def read_strictly(table: Table, name: str, bins: Bins) -> Array | Obstacle:
         return float(cell) if is_number(cell) and abs(cell) < LARGEST_VALUE else math.inf
 
     values = _read_cells(name, table[name], bins, read)
+    _check_categories(name, values, bins)
     return _obstacle_in(table[name], values) or values
 
 
@@ -39,15 +43,26 @@ def read_privately(table: Table, name: str, bins: Bins) -> Array:
     """Reads a column for an answer with noise. Each value follows from its own cell, and faults
     are told only at the site, because a refusal would reveal the record that caused it."""
     if name not in table:  # After a pivot, say, a column exists only if some record has it.
-        warn(f"values of the column {name!r} count as missing: {Obstacle.ABSENT.value}")
+        warn(f"values of the column {name!r} count as missing: {describe_absence(table, name)}")
         return numpy.full(max(map(len, _columns_of(table)), default=0), math.nan)
     places = _places(bins)
-    by_meaning = {meaning_of(each): place for each, place in reversed(places.items())}
-    if len(by_meaning) < len(places):
+    if len(set(map(meaning_of, places))) < len(places) and not isinstance(table, FileTable):
         warn(
-            f"some categories of {name!r} spell the same number, so read that column with "
-            "dtype=str; otherwise one record can change how all others are counted"
+            f"some categories of {name!r} spell the same number, so pass a CSV file's path or read "
+            "that column with dtype=str; otherwise one record can change how all others are counted"
         )
+    values = values_of(table[name], name, bins)
+    _check_categories(name, values, bins)
+    if obstacle := _obstacle_in(table[name], values):
+        count = (numpy.abs(values) >= LARGEST_VALUE).sum()
+        warn(f"{count} values of the column {name!r} count as missing: {obstacle.value}")
+    return values
+
+
+def values_of(column: Any, name: str, bins: Bins) -> Array:
+    """Reads each cell by its meaning, whatever type the other cells have given the column."""
+    places = _places(bins)
+    by_meaning = {meaning_of(each): place for each, place in reversed(places.items())}
 
     def read(cell: Any) -> float:
         if not places:
@@ -57,20 +72,25 @@ def read_privately(table: Table, name: str, bins: Bins) -> Array:
         meaning = meaning_of(cell)
         return math.nan if is_missing(meaning) else by_meaning.get(meaning, len(places))
 
-    values = _read_cells(name, table[name], bins, read)
-    if obstacle := _obstacle_in(table[name], values):
-        count = (numpy.abs(values) >= LARGEST_VALUE).sum()
-        warn(f"{count} values of the column {name!r} count as missing: {obstacle.value}")
-    return values
+    return _read_cells(name, column, bins, read)
+
+
+def describe_absence(table: Table, name: str) -> str:
+    """Says that the table lacks a column, and names one that may be meant."""
+    names = {str(each).casefold(): str(each) for each in table.keys()}
+    similar = get_close_matches(name.casefold(), names, 1, 0.7)
+    similar += [each for each in names if name.casefold() in each]
+    return Obstacle.ABSENT.value + (f", but has {names[similar[0]]!r:.80}" if similar else "")
 
 
 def check_repeated_rows(table: Table) -> None:
     """Warns of equal rows, unless the columns have so few values that chance explains them."""
     with suppress(TypeError, ValueError):  # Columns that nobody asks for can hold anything.
-        columns = [[hash(str(cell)) for cell in _cells(column)] for column in _columns_of(table)]
+        columns = [[hash(str(cell)) for cell in cells_of(column)] for column in _columns_of(table)]
         rows = list(zip(*columns, strict=True))
         if math.prod(len(set(column)) for column in columns) > len(rows) ** 2:
-            warn_of_repeats(rows)
+            bad_line = (hash(str(None)),) * len(columns)
+            warn_of_repeats(row for row in rows if row != bad_line)
 
 
 def check_same_order(table: Table, first: str, second: str) -> None:
@@ -107,13 +127,15 @@ def _read_cells(name: str, column: Any, bins: Bins, read: Callable[[Any], float]
         except Exception:  # A cell can be any object, such as an array.
             return other
 
-    values = numpy.array([value_of(cell) for cell in _cells(column)], numpy.float64)
-    if are_categories(bins) and (unknown := (values == other).sum()):
+    return numpy.array([value_of(cell) for cell in cells_of(column)], numpy.float64)
+
+
+def _check_categories(name: str, values: Array, bins: Bins) -> None:
+    if are_categories(bins) and (unknown := (values == len(_places(bins))).sum()):
         warn(f"{unknown} of this site's values of {name!r} match none of the categories {bins}")
-    return values
 
 
-def _cells(column: Any) -> list[Any]:
+def cells_of(column: Any) -> list[Any]:
     # numpy's tolist turns dates in nanoseconds into integers.
     has_dates = isinstance(column, numpy.ndarray) and column.dtype.kind in "mM"
     return list(column.tolist() if hasattr(column, "tolist") and not has_dates else column)
@@ -135,7 +157,7 @@ def _obstacle_in(column: Any, values: Array) -> Obstacle | None:
     if not positions.size:
         return None
     # A generator has been used up by now.
-    cell = _cells(column)[positions[0]] if isinstance(column, Sized) else None
+    cell = cells_of(column)[positions[0]] if isinstance(column, Sized) else None
     if isinstance(cell, str | bytes):
         return Obstacle.TEXT
     if isinstance(cell, DATES):
