@@ -11,7 +11,8 @@ plain_steps=(build quick)
 all_steps=(sources build quick api asan tsan slow tidy instructions compile fuzz package inference
   vcp-build)
 long_steps=("${all_steps[@]}" costly repeats cmake suites browsers peers calls models learning wheels
-  science scipy buckets surviving toolchain programs clusters release asan-api tsan-api pgo)
+  science scipy buckets surviving toolchain programs comparisons libraries workflows clusters
+  release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick api)
 
@@ -43,6 +44,9 @@ declare -A titles=(
   [toolchain]='C++ with exceptions, and Lua with setjmp'
   [vcp-build]='vcp-build with tiny projects, compared with GCC and glibc'
   [programs]='Real programs from vcp-build, compared with their native builds'
+  [comparisons]='All generated comparisons of vcp-build with GCC, glibc and the processor'
+  [libraries]='GMP, GSL and bzip2 from vcp-build, with their own tests'
+  [workflows]='make, GNU parallel and Snakemake over vcp exec, compared with native runs'
   [models]='Real models compared with onnxruntime and PyTorch'
   [learning]="Federated learning with PyTorch and Flower's quickstarts"
   [wheels]='Python packages from PyPI in the sandbox, the files of functions, and joblib'
@@ -272,7 +276,7 @@ step_calls() {
 step_science() {
   local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin")
   build release vcpd vcp vcp-node
-  run_pytest "$python" "$tests"/test_{numpy,pandas}.py
+  run_pytest "$python" "$tests"/test_{numpy,pandas}.py "$root/tests/e2e/pools/arrays_suite.py"
   "$python" -B "$tests/package_suite.py" numpy "${programs[@]}"
   "$python" -B "$tests/package_suite.py" pandas "${programs[@]}"
   "$python" -B "$root/bench/peers/numpy_speed.py" "${programs[@]}"
@@ -309,15 +313,34 @@ step_toolchain() {
   run_pytest "$python" "$root/tests/e2e/toolchain/toolchain_suite.py"
 }
 
-step_vcp-build() {
+# test_toolchain SUITE...
+test_toolchain() {
+  local files=("${@/#/$root/tests/e2e/toolchain/}")
   build release vcpd vcp vcp-node
   "$root/clients/toolchain/libraries/build"
-  run_pytest "$python" "$root/tests/e2e/toolchain/build_suite.py"
+  run_pytest "$python" "${files[@]/%/_suite.py}"
+}
+
+generated_suites=(driver libc linking openmp order pointers torture vectors)
+
+step_vcp-build() {
+  test_toolchain build exec sweep tuning "${generated_suites[@]}"
+}
+
+step_comparisons() {
+  VCP_TEST_EXHAUSTIVE=1 test_toolchain "${generated_suites[@]}"
+}
+
+step_libraries() {
+  test_toolchain libraries
+}
+
+step_workflows() {
+  test_toolchain workflows
 }
 
 step_programs() {
-  build release
-  run_pytest "$python" "$root/tests/e2e/toolchain/real_suite.py"
+  test_toolchain real
 }
 
 step_release() {

@@ -4,10 +4,14 @@
 
     pip install ./clients/python --requirement bench/peers/calls.txt
     bench/peers/calls.py [--calls 1000]
+    bench/peers/calls.py --only mesh pool      # needs neither Dask nor Ray
 
 Each engine gets two workers and is warmed up first. Only the mesh writes each call to disk and
 gives it a receipt. Each engine runs in its own namespaces, where it can reach only loopback, and
 where all of its processes end with the measurement.
+
+`pool` compares the client's processor time for `Pool.imap` and for a function's `map`, when the
+function uses a large global variable.
 """
 
 import argparse
@@ -19,6 +23,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 import isolation
 
@@ -28,6 +33,9 @@ sys.path[:0] = [str(ROOT / "clients/python/src"), str(ROOT / "tests/e2e")]
 WORKERS = 2
 SLOTS = 1024  # a node's default
 WARM_UP_CALLS = 20
+POOL_CALLS = 100
+POOL_GOAL = 1.5
+TABLE = [n / 7 for n in range(100_000)]
 
 Map = Callable[[range], list[int]]
 
@@ -36,8 +44,12 @@ def square(x: int) -> int:
     return x * x
 
 
+def look_up(x: int) -> float:
+    return TABLE[x]
+
+
 @contextmanager
-def mesh_engine(work: Path, options: argparse.Namespace) -> Iterator[Map]:
+def running_mesh(work: Path, options: argparse.Namespace) -> Iterator[Any]:
     from ambient_vcp import Mesh
     from harness.programs import Daemon, NodeAgent, Programs
 
@@ -49,12 +61,18 @@ def mesh_engine(work: Path, options: argparse.Namespace) -> Iterator[Map]:
             programs, work / "node", daemon, threads=WORKERS, slots=SLOTS, args=sharing
         ).start()
         with Mesh(daemon.url, daemon.admin_token, python=options.python) as mesh:
-            remote = mesh.function(square)
-            yield lambda numbers: list(remote.map(numbers, progress=False))
+            yield mesh
             if not all(task.data.get("receipt_id") for task in mesh.tasks(limit=None)):
                 sys.exit("a call has no receipt")
     finally:
         programs.end_all()
+
+
+@contextmanager
+def mesh_engine(work: Path, options: argparse.Namespace) -> Iterator[Map]:
+    with running_mesh(work, options) as mesh:
+        remote = mesh.function(square)
+        yield lambda numbers: list(remote.map(numbers, progress=False))
 
 
 @contextmanager
@@ -121,6 +139,35 @@ def measure(options: argparse.Namespace) -> None:
     isolation.report(rounds)
 
 
+def measure_pool(options: argparse.Namespace) -> None:
+    """Reports the client's processor time for each round of both kinds of map."""
+    from ambient_vcp import Pool
+
+    with running_mesh(Path.home(), options) as mesh, Pool(mesh=mesh) as pool:
+        remote = mesh.function(look_up)
+        ways: dict[str, Callable[[range], list[float]]] = {
+            "Pool.imap": lambda numbers: list(pool.imap(look_up, numbers)),
+            "f.map": lambda numbers: list(remote.map(numbers, progress=False)),
+        }
+        seconds: dict[str, list[float]] = {name: [] for name in ways}
+        for run in ways.values():
+            run(range(WORKERS))
+        for name, run in [*ways.items()] * options.rounds:
+            start = time.process_time()
+            if run(range(POOL_CALLS)) != TABLE[:POOL_CALLS]:
+                sys.exit(f"{name} returned wrong results")
+            seconds[name].append(time.process_time() - start)
+    isolation.report(seconds)
+
+
+def compare_pool() -> None:
+    imap, plain = map(statistics.median, isolation.run("pool").values())
+    print(
+        f"pool: {POOL_CALLS} calls with a large global take the client {imap:.2f} s with Pool.imap "
+        f"and {plain:.2f} s with f.map; ratio {imap / plain:.2f}, goal {POOL_GOAL}"
+    )
+
+
 def run_isolated(engine: str, calls: int) -> tuple[float, float]:
     """Prints an engine's figures, and returns its median wall time and processor time."""
     rounds = isolation.run(engine)
@@ -139,13 +186,16 @@ def main() -> None:
     parser.add_argument("--shared-dir", type=Path, help="keeps the compiled interpreter")
     parser.add_argument("--calls", type=int, default=1000)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--only", nargs="+", choices=ENGINES, default=list(ENGINES))
-    parser.add_argument("--inside", choices=ENGINES, help=argparse.SUPPRESS)
+    parts = [*ENGINES, "pool"]
+    parser.add_argument("--only", nargs="+", choices=parts, default=parts)
+    parser.add_argument("--inside", choices=parts, help=argparse.SUPPRESS)
     options = parser.parse_args()
     if options.inside:
-        measure(options)
+        (measure_pool if options.inside == "pool" else measure)(options)
         return
-    times = {engine: run_isolated(engine, options.calls) for engine in options.only}
+    if "pool" in options.only:
+        compare_pool()
+    times = {it: run_isolated(it, options.calls) for it in options.only if it in ENGINES}
     if ours := times.pop("mesh", None):
         for peer, theirs in times.items():
             wall, processor = (a / b for a, b in zip(ours, theirs, strict=True))

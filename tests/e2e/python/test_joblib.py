@@ -2,7 +2,6 @@
 """The mesh as a backend of joblib."""
 
 import errno
-import importlib
 import json
 import os
 import shutil
@@ -18,27 +17,25 @@ import pytest
 import ambient_vcp
 from ambient_vcp import interpreter
 from ambient_vcp.parallel.exceptions import recreate
+from harness.calls.joblib_package import import_joblib, joblib_folder
 from harness.tools.interpreters import python_interpreter
-from harness.tools.packages import CACHE, installed, succeed
+from harness.tools.packages import succeed
 from harness.wait import eventually
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
 
-JOBLIB = ["joblib==1.6.0", "cloudpickle==3.1.3"]
 TOGETHER = {"batch_size": 6, "n_jobs": 2, "pre_dispatch": "all"}
 
 
 @pytest.fixture(scope="module")
 def site():
-    install = [sys.executable, "-m", "pip", "install", "--quiet", "--target", "site-packages"]
-    return installed(CACHE / "joblib", JOBLIB, [*install, *JOBLIB]) / "site-packages"
+    return joblib_folder()
 
 
 @pytest.fixture(scope="module")
-def joblib(site):
+def joblib():
     with pytest.MonkeyPatch.context() as patch:
-        patch.syspath_prepend(site)
-        yield importlib.import_module("joblib")
+        yield import_joblib(patch)
 
 
 @pytest.fixture(scope="module")

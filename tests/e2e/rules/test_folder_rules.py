@@ -84,6 +84,7 @@ def test_a_result_outside_out_gets_a_warning(either: Client, kept: list[str], me
     [task] = mesh.sets.tasks(made)
     either.run(["sets", "output", made, "--out", "out"], lambda: mesh.save(task, "out"))
     either.check(either.has_failed, False, message)
+    assert re.search("keep.files", either.said) and "`vcp exec`" in either.said
     either.run(["sets", "output", made], lambda: mesh.sets.table(made))
     either.check(either.has_failed, False, message if kept else "")
 

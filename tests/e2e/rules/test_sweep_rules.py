@@ -90,6 +90,17 @@ def test_settings(either: Client, setting: str, options: dict[str, object], valu
     either.check(found, list(map(str, values)), message)
 
 
+def test_keep_files_is_refused_for_other_programs(either: Client) -> None:
+    found = sweep(either, "{a}", {"a": [1]}, 'keep_files = "out"', keep_files=True)
+    either.check(found, REFUSED, "files needs a program from vcp-build, and p.wat is not one")
+
+
+def test_keep_files_is_refused_with_segments(either: Client) -> None:
+    setting = 'keep_files = "out"\nsegments = 2'
+    found = sweep(either, "{a}", {"a": [1]}, setting, keep_files=True, segments=2)
+    either.check(found, REFUSED, "files does not work with")
+
+
 @pytest.mark.parametrize("outputs, columns, message", RESULTS)
 def test_results(either: Client, outputs: list[str], columns: list[str], message: str) -> None:
     sets = either.mesh.sets

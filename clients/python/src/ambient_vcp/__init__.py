@@ -28,6 +28,7 @@ from .models import (
     Transcript,
 )
 from .parallel.pool import Pool
+from .parallel.pool_results import AsyncResult
 from .receipts import Receipt
 from .receipts.checks.check import ReceiptCheck
 from .sets import AsyncSets, SetInfo
@@ -43,6 +44,7 @@ __all__ = [
     "AsyncFunction",
     "AsyncMesh",
     "AsyncModels",
+    "AsyncResult",
     "AsyncSets",
     "AsyncTask",
     "BlobInfo",

@@ -44,6 +44,7 @@ from .tasks.doubt import warn_of_task
 from .tasks.events import events_of
 from .tasks.logs import LiveLog
 from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
+from .tasks.replicates import EqualReplicates
 from .tasks.result_folder import ResultFolder
 from .tasks.retries import RepairReport
 from .tasks.saving import save_files, url_of, warn_of_failed_rows, warn_of_lost_files
@@ -220,6 +221,7 @@ class AsyncMesh:
         tasks: list[AsyncTask[Answer]] = []
         group = self._work.waiting.group("the job")
         group.has_futures = True
+        group.replicates = EqualReplicates()
         try:
             while batch := list(islice(bodies, BATCH)):
                 tasks += await self._work.submit(batch, self._answer, group=group)
@@ -266,7 +268,15 @@ class AsyncMesh:
 
             return lambda row: prepare(*row)
 
-        plan = Plan((args, inputs), pairs, preparer, self._answer, progress, return_exceptions)
+        plan = Plan(
+            (args, inputs),
+            pairs,
+            preparer,
+            self._answer,
+            progress,
+            return_exceptions,
+            compares_replicates=True,
+        )
         return Map(self._work, plan)
 
     @overload
@@ -283,7 +293,8 @@ class AsyncMesh:
         """A decorator that runs a function on nodes. `time_limit` and `options` are as for
         `run`. With `exact=True`, results keep their tuples and dictionary keys.
         `python_version` is as for the mesh. `returns_paths=True` spares a call that returns a
-        `Path` a second run.
+        `Path` a second run. With `stdout=True`, what a call prints is part of its verified result,
+        and is written to standard output here.
 
         An argument that is marked with `ambient_vcp.send(path)` brings its file or folder along.
         With `out=FOLDER`, the files that a call writes are in that folder when it returns."""

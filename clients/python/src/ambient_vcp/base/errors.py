@@ -42,12 +42,12 @@ def warn_of_difference(message: str) -> None:
     for action, text, category, module, _ in warnings.filters:
         if issubclass(MeshWarning, category) and not module and (not text or text.match(message)):
             if action == "ignore" and not text and category is not MeshWarning:
-                _log_once(message)
+                log_once(message)
             return
 
 
 @functools.lru_cache(maxsize=1000)
-def _log_once(message: str) -> None:
+def log_once(message: str) -> None:
     logger.warning("%s", message)
 
 

@@ -78,6 +78,11 @@ def reports_returned_path(log: str) -> bool:
     return re.search(r"^TypeError: a [\w.]*Path cannot be returned", log, re.MULTILINE) is not None
 
 
+def reports_unreturnable_value(log: str) -> bool:
+    """Returns whether an interpreter says that a function failed for the type of its result."""
+    return re.search(r"^TypeError: a \S+ cannot be returned", log, re.MULTILINE) is not None
+
+
 def reports_set_global(warning: str, function: str) -> bool:
     """Returns whether a warning about sent code says that this function sets a global variable."""
     return warning.startswith(f"{function} sets the ")

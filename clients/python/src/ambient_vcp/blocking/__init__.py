@@ -10,6 +10,7 @@ from types import TracebackType
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 
 from ..base.tables import Table
+from ..functions.seeds import Seeds
 from ..mesh import AsyncMesh
 from ..models import AsyncModels
 from ..receipts import Keys
@@ -221,7 +222,8 @@ class Mesh(_Blocking[AsyncMesh]):
     ) -> Any:
         """A decorator that runs a function on nodes: see Function. `time_limit` and `options`
         are as for `run`. With `exact=True`, results keep their tuples and dictionary keys.
-        `python_version` is as for the mesh.
+        `python_version` is as for the mesh. With `stdout=True`, what a call prints is part of its
+        verified result, and is written to standard output here.
 
         An argument that is marked with `ambient_vcp.send(path)` brings its file or folder along.
         With `out=FOLDER`, the files that a call writes are in that folder when it returns."""
@@ -230,10 +232,18 @@ class Mesh(_Blocking[AsyncMesh]):
             return lambda function: Function(self._loop, decorate(function))
         return Function(self._loop, decorate(function))
 
-    def executor(self, /, *, time_limit: int = TIME_LIMIT, **options: Any) -> Executor:
-        """Returns a `concurrent.futures.Executor` that runs functions on nodes. The options are as
-        for `function`. A function that is already decorated keeps its own options."""
+    def executor(
+        self, /, max_workers: int | None = None, *, time_limit: int = TIME_LIMIT, **options: Any
+    ) -> Executor:
+        """Returns a `concurrent.futures.Executor` that runs functions on nodes. It uses the whole
+        mesh, whatever `max_workers` is. The options are `seed_per_call` and those of `function`.
+        A function that is already decorated keeps its own options."""
+        if max_workers is not None and max_workers <= 0:
+            raise ValueError("max_workers must be greater than 0")
         refuse_repair(options)
+        for name in ("mp_context", "max_tasks_per_child"):  # Every call has a new worker.
+            options.pop(name, None)
+        seeds = Seeds(options)
         if options.get("files") is not None:
             options["files"] = repeatable(options["files"])
 
@@ -244,4 +254,4 @@ class Mesh(_Blocking[AsyncMesh]):
                 raise ValueError("the function belongs to another mesh; pass its __wrapped__")
             return function
 
-        return Executor(self._loop, self._async._work, remote)
+        return Executor(self._loop, self._async._work, remote, seeds)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Submits calls one at a time, for the layers above that decide on each call as they go."""
+"""Submits calls a few at a time, for the layers above that decide on each call as they go."""
 
 from __future__ import annotations
 
@@ -18,15 +18,25 @@ class CallSeries:
     def __init__(self, function: Function[Any, Any], group: TaskGroup) -> None:
         self._function = function
         self._unfinished: set[Any] = set()
-        self.calls: Calls = function._start_calls(group)
+        self._has_started = False
+        self.calls = Calls(function._function, {}, is_shared=True)
+        self.calls.group = group
 
-    def submit(self, call: Call, content: bytes) -> Task[Any]:
-        """Submits what `calls.prepare` has returned."""
-        [task] = self._function._submit_all(self.calls, [(call, content)])
-        self._unfinished.add(task)
-        # This is quick enough for the event loop, and needs no thread for callbacks.
-        concurrent.futures.Future.add_done_callback(task, self._unfinished.discard)
-        return task
+    def prepare(self, argument: Any, called: list[Any], seed: int | None) -> tuple[Call, bytes]:
+        """Encodes a call. Nothing waits for the coordinator before the first one."""
+        if not self._has_started:
+            self._function._loop.call(self.calls.start)
+            self._has_started = True
+        return self.calls.prepare((argument,), called, seed)
+
+    def submit(self, prepared: list[tuple[Call, bytes]]) -> list[Task[Any]]:
+        """Submits what `prepare` has returned. If one call is refused, the others are cancelled."""
+        tasks = self._function._submit_all(self.calls, prepared)
+        self._unfinished.update(tasks)
+        for task in tasks:
+            # This is quick enough for the event loop, and needs no thread for callbacks.
+            concurrent.futures.Future.add_done_callback(task, self._unfinished.discard)
+        return tasks
 
     def cancel(self) -> None:
         if tasks := [it._task for it in self._unfinished.copy()]:

@@ -10,16 +10,20 @@ import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
-from itertools import count, islice
+from itertools import count, islice, repeat
 from typing import Any, ParamSpec, TypeVar
 
+from ..base.errors import CLOSED
 from ..functions import Calls
+from ..functions.printed import OUR_LINES, suggest_stdout
+from ..functions.seeds import CallSeeds, Seeds
 from ..many.items import name_item, shown
 from ..tasks.answers import TaskFailed
 from ..tasks.task_group import TaskGroup
 from ..tasks.work import BATCH, Work
 from .futures import Function, Task, submit_one
 from .loop import Loop
+from .unread import Outcome, UnreadFailures
 from .waits import SLICE_SECONDS
 
 P = ParamSpec("P")
@@ -33,10 +37,14 @@ class Executor(concurrent.futures.Executor):
     exception, its future raises TaskFailed.
     """
 
-    def __init__(self, loop: Loop, work: Work, remote: Callable[[Any], Function[Any, Any]]) -> None:
+    def __init__(
+        self, loop: Loop, work: Work, remote: Callable[[Any], Function[Any, Any]], seeds: Seeds
+    ) -> None:
         self._loop = loop
         self._work = work
         self._remote = remote
+        self._seeds = seeds
+        self._unread = UnreadFailures("the executor")
         self._changed = threading.Condition()
         self._is_shut_down = False
         self._submitting = 0  # the number of threads that are submitting tasks
@@ -47,9 +55,10 @@ class Executor(concurrent.futures.Executor):
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Task[T]:
         """Calls a function without waiting for its result. The coordinator has stored the call
         when this returns."""
-        with self._submission() as tasks:
-            submit = self._remote(fn)._function._submit
-            tasks.append(submit_one(self._loop, lambda: submit(args, kwargs, self._group)))
+        function = self._remote(fn)
+        with self._submission(function) as tasks:
+            submit, seed = function._function._submit, next(self._seeds_for(fn))
+            tasks.append(submit_one(self._loop, lambda: submit(args, kwargs, self._group, seed)))
         return tasks[0]
 
     def map(
@@ -65,7 +74,7 @@ class Executor(concurrent.futures.Executor):
         if buffersize is not None and buffersize < 1:
             raise ValueError("buffersize must be None or > 0")
         deadline = None if timeout is None else time.monotonic() + timeout
-        rows = zip(*iterables, strict=False)
+        rows = zip(zip(*iterables, strict=False), self._seeds_for(fn), strict=False)
         function = self._remote(fn)
         group = self._work.waiting.group("the map")
         submit = functools.partial(self._submit_rows, function, function._start_calls(group), rows)
@@ -76,6 +85,13 @@ class Executor(concurrent.futures.Executor):
         """Refuses further calls, and by default waits for the unfinished ones. `cancel_futures`
         cancels those that no node has started. The mesh stays open."""
         self._shut_down(wait, cancel_futures, has_failed=False)
+
+    def _seeds_for(self, fn: object) -> CallSeeds:
+        """Returns no seeds for a decorated function that has one, because it keeps its options."""
+        if isinstance(fn, Function):
+            if not self._seeds.are_per_call or fn._function._options.get("seed") is not None:
+                return repeat(None)
+        return self._seeds.start_job()
 
     def _shut_down(self, wait: bool, cancel_futures: bool, has_failed: bool) -> None:
         with self._changed:
@@ -88,7 +104,7 @@ class Executor(concurrent.futures.Executor):
         if wait:
             for task in unfinished:
                 with suppress(concurrent.futures.CancelledError):
-                    task.exception()
+                    task._wait(None)
             self._loop.callbacks.catch_up()
             self._loop.report(self._group, has_failed)
         self._group.is_closed = True
@@ -99,7 +115,7 @@ class Executor(concurrent.futures.Executor):
         self._shut_down(wait=True, cancel_futures=False, has_failed=error[1] is not None)
 
     @contextmanager
-    def _submission(self) -> Iterator[list[Task[Any]]]:
+    def _submission(self, function: Function[Any, Any]) -> Iterator[list[Task[Any]]]:
         """Yields a list for new tasks, which a concurrent `shutdown` will not miss."""
         tasks: list[Task[Any]] = []
         with self._changed:
@@ -113,28 +129,38 @@ class Executor(concurrent.futures.Executor):
                 self._unfinished.update(tasks)
                 self._submitting -= 1
                 self._changed.notify_all()
+            finish = functools.partial(self._finish, function._function._stdout is None)
             for task in tasks:
+                task._outcome = Outcome(self._unread)
                 # This is quick enough for the event loop, and needs no thread for callbacks.
-                concurrent.futures.Future.add_done_callback(task, self._forget)
+                concurrent.futures.Future.add_done_callback(task, finish)
 
-    def _forget(self, task: Any) -> None:
+    def _finish(self, may_suggest_stdout: bool, task: Any) -> None:
         self._unfinished.discard(task)
+        if task.cancelled():
+            return
+        error = concurrent.futures.Future.exception(task)
+        if error is None:
+            if may_suggest_stdout and OUR_LINES.sub("", task._task._completed.shown_log):
+                suggest_stdout()
+        elif error.args != (CLOSED,):  # Tasks keep running after their mesh is closed.
+            task._outcome.record(error)
 
     def _submit_rows(
         self,
         function: Function[Any, T],
         shared: Calls,
-        rows: Iterator[tuple[Any, ...]],
+        rows: Iterator[tuple[tuple[Any, ...], int | None]],
         limit: int | None,
     ) -> list[tuple[Task[T], str]]:
         """Submits up to `limit` calls, and returns them with descriptions of their arguments."""
         # Each item is encoded as soon as it is read, because a generator may reuse the object.
-        items = ((shared.prepare(row), shown(row)) for row in islice(rows, limit))
+        items = ((shared.prepare(row, seed=seed), shown(row)) for row, seed in islice(rows, limit))
         calls: list[tuple[Task[T], str]] = []
         try:
             while batch := list(islice(items, BATCH)):
                 prepared, descriptions = zip(*batch, strict=True)
-                with self._submission() as tasks:
+                with self._submission(function) as tasks:
                     tasks += function._submit_all(shared, prepared)
                 calls += zip(tasks, descriptions, strict=True)
         except BaseException:
@@ -159,6 +185,8 @@ class Executor(concurrent.futures.Executor):
                     result = task.result(None if deadline is None else deadline - time.monotonic())
                 except TaskFailed as error:
                     name_item(error, index, values)
+                    for later, _ in calls:  # The first failure stands for the whole map.
+                        later._mark_as_read()
                     raise
                 calls.popleft()
                 if submit_more is not None:

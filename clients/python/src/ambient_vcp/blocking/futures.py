@@ -17,6 +17,7 @@ from ..tasks.answers import TaskInfo
 from ..tasks.task_group import TaskGroup
 from ..tasks.waiting import AsyncTask
 from .loop import Loop, pass_on
+from .unread import Outcome
 from .waits import slices
 
 P = ParamSpec("P")
@@ -37,6 +38,7 @@ class Task(concurrent.futures.Future[T]):
         self._loop = loop
         self._task = task
         self._has_callbacks = False
+        self._outcome: Outcome | None = None  # An executor sets it.
         self._cancellers: list[None] = []  # an entry for each call of `cancel` in progress
         self._settling = threading.Lock()  # The thread that settles this future never releases it.
         task.add_done_callback(self._ended)
@@ -70,12 +72,21 @@ class Task(concurrent.futures.Future[T]):
         super().add_done_callback(call)
 
     def result(self, timeout: float | None = None) -> T:
-        self._wait(timeout)
+        self._wait_to_read(timeout)
         return super().result(0)
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
-        self._wait(timeout)
+        self._wait_to_read(timeout)
         return super().exception(0)
+
+    def _wait_to_read(self, timeout: float | None) -> None:
+        self._wait(timeout)
+        if self.done():
+            self._mark_as_read()
+
+    def _mark_as_read(self) -> None:
+        if self._outcome is not None:
+            self._outcome.is_read = True
 
     def _wait(self, timeout: float | None) -> None:
         for seconds in slices(self._prepare_to_wait(timeout)):

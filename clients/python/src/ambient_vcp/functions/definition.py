@@ -7,7 +7,7 @@ import inspect
 import json
 import os
 import re
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -25,9 +25,11 @@ from .habits.references import SKLEARN_CALL, Habits
 from .habits.settings import lost_settings
 from .layer import Context, Layer, Terms, Unsendable, describe
 from .origins import Origin, Origins, top_level
+from .reducing import Extended
 from .results import decode_result
 from .sender import Sender
 from .sent_paths import contents_of
+from .watching import REAL_STDOUT
 
 SHARED_BYTES = 4096  # Larger keyword arguments are stored once, in a file.
 PROJECT = re.compile(r"\w+(-[A-Za-z]\w*)*")  # the start of a requirement or of a wheel's name
@@ -44,6 +46,7 @@ class Call:
     needs_scratch: bool
     new_syntax: str  # why the default version of Python cannot compile its code, or ""
     files: Mapping[str, Content]  # those that its own arguments bring along
+    seed: int | None = None  # if it has one of its own
 
     @property
     def file_bytes(self) -> int:
@@ -96,6 +99,7 @@ class Definition:
         self._warned: set[str] = set()
         self._examined: tuple[Habits | None, frozenset[str]] = None, frozenset()
         self._needs_scratch = False
+        self.names_real_stdout = False  # in any call so far
         self._examine(self._layer, frozenset({*self._layer.required, *self._layer.wanted}))
 
     def bind(self, keywords: Mapping[str, Any], *, is_shared: bool) -> None:
@@ -122,6 +126,16 @@ class Definition:
             self._warn_of_repeats(self._bound_generators.values())
         elif small:
             self._snapshot = _Snapshot(small, *self._arguments(small))
+
+    def share(self, extend: Callable[[Layer], None]) -> Layer:
+        """Adds a layer that all calls share, in the place of large keyword arguments. `extend`
+        fills it. Its warnings and its marked files are left to the calls."""
+        self._layer, self.files[guest.KEYWORDS] = self._arguments(Extended({}, extend))
+        for place, source in self._layer.files.items():
+            if isinstance(source, bytes):
+                self._shared_paths[place] = source
+                self.sent_files.update(contents_of(place, source))
+        return self._layer
 
     def call(self, args: Sequence[Any], called: Collection[Any] = ()) -> Call:
         """Encodes a call. Small keyword arguments are encoded with the positional ones, because
@@ -166,14 +180,14 @@ class Definition:
                 advice = (
                     "the interpreter in use does not have it"
                     if module in LINKED_MODULES
-                    else "name the package that provides it in @mesh.function(packages=[...])"
+                    else "name the package that provides it in the option packages=[...]"
                 )
                 user = f"it uses {describe(trail)}, which" if trail else "an argument"
                 raise TypeError(f"{self.name} cannot be sent: {user} needs {module}; {advice}")
         for module in call.optional.keys() - provided:
             warn(
                 f"{self.name} runs without {module} on nodes, so its results may differ; to bring "
-                "it along, name its package in @mesh.function(packages=[...])"
+                "it along, name its package in the option packages=[...]"
             )
 
     def result(self, output: bytes) -> Any:
@@ -194,6 +208,7 @@ class Definition:
             return
         self._examined = habits, imports
         self._needs_scratch = habits.needs_scratch
+        self.names_real_stdout |= habits.refers_to(REAL_STDOUT)
         packages = {*imports, *layer.optional}
         configured = packages - {"sklearn"} if SKLEARN_CALL in habits.references else packages
         has_packages = bool(packages - {"numpy", "pandas"})

@@ -18,6 +18,8 @@ from dataclasses import dataclass
 from importlib.machinery import SourceFileLoader
 from types import CodeType, FunctionType
 
+from ..base.syntax import parse
+
 LAZY_ANNOTATIONS = __future__.annotations.compiler_flag
 DEFAULT_PYTHON, NEWEST_PYTHON = (3, 11), (3, 13)  # on nodes
 FILLERS = {"EXTENDED_ARG", "NOP", "PUSH_NULL"}
@@ -25,6 +27,8 @@ SIGNIFICANT_FLAGS = (
     inspect.CO_VARARGS | inspect.CO_VARKEYWORDS | inspect.CO_GENERATOR | inspect.CO_COROUTINE
 )
 TIMED_CELL = "<timed exec>"  # the file name of code that IPython runs under %%time
+# When loky returns an instance, it replaces the methods of its class by copies with this file name.
+UNPICKLED = "<dynamic-code>"
 
 Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda
 
@@ -53,7 +57,9 @@ class Source:
         try:
             source = _source(code, code.co_filename, file == code.co_filename)
         except TypeError:
-            if file is None or (found := _reloaded(code, file, _current_text(file))) is None:
+            files = _files_of_copy(function) if code.co_filename == UNPICKLED else [file]
+            sources = (_reloaded(code, it, _current_text(it)) for it in files if it)
+            if (found := next(filter(None, sources), None)) is None:
                 raise
             source = found
         if source.new_syntax and (reason := source.syntax_error(NEWEST_PYTHON)):
@@ -76,7 +82,7 @@ class Source:
 
     def syntax_error(self, version: tuple[int, int]) -> str:
         try:
-            ast.parse(self.head + self.text + self.tail, feature_version=version)
+            parse(self.head + self.text + self.tail, feature_version=version)
         except SyntaxError as error:
             return error.msg
         return ""
@@ -113,6 +119,13 @@ def _source(code: CodeType, file: str, is_comparable: bool) -> Source:
         raise TypeError("its source cannot be read") from error
 
 
+def _files_of_copy(function: FunctionType) -> list[str | None]:
+    """Returns the function's script, or else the cells of a notebook, which have no time stamp."""
+    if file := function.__globals__.get("__file__"):
+        return [file]
+    return [name for name, it in reversed(linecache.cache.copy().items()) if it[1:2] == (None,)]
+
+
 def _current_text(file: str) -> str:
     linecache.checkcache(file)
     return "".join(linecache.getlines(file))
@@ -134,7 +147,7 @@ def _reloaded(code: CodeType, file: str, whole: str) -> Source | None:
 @functools.lru_cache(maxsize=32)
 def _as_autoreload_compiles(whole: str) -> str:
     """Removes a file's layout and its future statements, both of which can affect bytecode."""
-    tree = ast.parse(whole)
+    tree = parse(whole)
     tree.body = [it for it in tree.body if getattr(it, "module", None) != "__future__"]
     return ast.unparse(tree)
 
@@ -211,7 +224,7 @@ def _compiled(whole: str, file: str) -> list[CodeType]:
 def _definitions(whole: str) -> list[tuple[Definition, str | None]]:
     """Returns a file's functions, each with the name of the nearest class around it."""
     found: list[tuple[Definition, str | None]] = []
-    pending: list[tuple[ast.AST, str | None]] = [(ast.parse(whole), None)]
+    pending: list[tuple[ast.AST, str | None]] = [(parse(whole), None)]
     while pending:
         node, owner = pending.pop()
         if isinstance(node, Definition):

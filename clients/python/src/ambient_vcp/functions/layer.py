@@ -51,6 +51,8 @@ class Terms:
     env: Collection[str] = ()  # the names of its environment variables
     stores_large_values: bool = False
     running_clock: bool = False
+    returns_printed: bool = False  # the option `stdout`
+    is_reusable: bool = False  # Such calls must keep the tasks of earlier releases.
 
 
 @dataclass
@@ -93,6 +95,7 @@ class Layer(Encoder):
         self.habits: Habits = below.habits if below else Habits()  # see `own_habits`
         self._has_own_habits = below is None
         self.files: dict[str, Path | bytes] = {}  # those that its values bring along, by path
+        self.frozen: dict[int, dict[str, Any]] = {}  # earlier copies of namespaces, by their ids
         self.warnings: list[str] = []
         self.random_generators: list[tuple[object, tuple[str, ...]]] = []  # with their trails
         self.done: set[object] = set(below.done) if below else set()  # see `is_new`
@@ -148,6 +151,10 @@ class Layer(Encoder):
             self.step("link" if is_simple else "fill", "set", target, name, self.encode(value))
 
         self.later(work, shown)
+
+    def frozen_value(self, namespace: dict[str, Any], name: str, current: Any) -> Any:
+        """Returns the value that a global variable had in a snapshot, or else the current one."""
+        return self.frozen.get(id(namespace), {}).get(name, current)
 
     def is_new(self, *what: object) -> bool:
         """Returns true the first time that this layer or one below it is asked about `what`."""

@@ -31,10 +31,19 @@ class Result:
 
 @dataclasses.dataclass(frozen=True)
 class Extended:
-    """A value that travels as usual. `extend` gets the layer once it has the value and its code."""
+    """A value that travels as usual. `begin` gets the layer before the value does, and `extend`
+    once it has the value and its code."""
 
     value: Any
     extend: Callable[[Any], None]
+    begin: Callable[[Any], None] = lambda layer: None
+
+
+@dataclasses.dataclass(frozen=True)
+class Encoded:
+    """A value whose tree is already known."""
+
+    tree: Any
 
 
 def has_own_recipe(kind: type) -> bool:

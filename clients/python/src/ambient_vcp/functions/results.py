@@ -10,7 +10,7 @@ from typing import Any
 
 from ..calls.decoding import Decoder, expect
 from ..science import building, catalog
-from .riders import paths
+from .riders import paths, returned_errors
 
 # Everything but hashing and comparing is linear in the size of a result. Those two have a budget,
 # in units of about one visited value.
@@ -19,6 +19,7 @@ BUDGET_PER_BYTE = 8
 CHARACTERS_PER_UNIT = 64
 MESSAGE_CHARACTERS = 200
 COPY_FACTOR = 4  # Checking an object of SciPy or scikit-learn may copy what it shares with others.
+STRAY_TEXT = "; if the function writes to the real standard output, use stdout=True"
 SLOW_KEYS = "its keys and set members would take too long to compare"
 
 
@@ -34,7 +35,8 @@ def decode_result(content: bytes, sent: Mapping[str, Any]) -> Any:
         raise ValueError(str(error)) from error.__cause__
     except Exception as error:  # Each constructor has its own way to reject its arguments.
         reason = f"{type(error).__name__}: {error}"[:MESSAGE_CHARACTERS]
-        raise ValueError(f"the result cannot be decoded: {reason!r}") from error
+        advice = STRAY_TEXT if isinstance(error, json.JSONDecodeError) else ""
+        raise ValueError(f"the result cannot be decoded: {reason!r}{advice}") from error
 
 
 def is_array_hook(attribute: str) -> bool:
@@ -72,6 +74,9 @@ class _BoundedDecoder(Decoder):
             # An estimator would read or write at a path that the node chose.
             case paths.TAG, [str(kind), str(text)] if not self._depth:
                 return paths.KINDS[kind](text)
+            case returned_errors.TAG, _ if tag in self.sent and not self._depth:
+                self._spend(self._cost(content), "its exceptions share too much of their data")
+                return self.sent[tag](self.decode(content))
             case "__instances__", [str(key), *_] if key not in self.sent:
                 raise ValueError(f"neither the function nor its arguments have the class {key}")
             case "__instances__", [_, _, dict(state)] if any(map(is_array_hook, state)):

@@ -17,12 +17,12 @@ from . import sending_classes, sending_functions, sending_science
 from .habits.references import dotted_name, is_notable
 from .layer import Layer
 from .origins import Origin, is_ours, top_level
-from .reducing import Extended, Result, has_own_recipe, reduced
+from .reducing import Encoded, Extended, Result, has_own_recipe, reduced
 from .riders import science
 from .riding import is_rider, send_rider
 from .sent_paths import SentPath
 from .storing import stored
-from .watching import may_lose_results, watch_code, watch_paths
+from .watching import keep_printed_text, may_lose_results, watch_code, watch_paths, watch_refusals
 
 STREAMS = ("stdin", "stdout", "stderr")
 EXTENSION_PACKAGES = {"__arrays__": ("numpy",), "__frames__": ("numpy", "pandas")}
@@ -47,7 +47,10 @@ class Sender(Layer):
             return _float_tree(value)
         if kind in PLAIN or kind is int:
             return super().encode(value)
+        if kind is Encoded:
+            return value.tree
         if kind is Extended:
+            value.begin(self)
             tree = self.encode(value.value)
             self.at_last(lambda: value.extend(self))
             return tree
@@ -77,6 +80,8 @@ class Sender(Layer):
         sending_science.provide_for_results(self)
         if self._has_own_habits:
             watch_code(self)
+            watch_refusals(self)
+            keep_printed_text(self)
         watch_paths(self, may_lose)
 
     def _content(self, value: Any) -> Any:

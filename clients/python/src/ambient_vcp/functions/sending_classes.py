@@ -18,6 +18,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..calls.encoding import type_name
+from .function_source import UNPICKLED
 from .layer import Layer, is_method
 from .origins import THIS_PACKAGE, top_level
 from .sending_annotations import send_annotations
@@ -27,6 +28,7 @@ HEAP_TYPE = 1 << 9
 GENERATORS = {"collections", "dataclasses", "enum", "reprlib", "typing"}  # They add methods.
 DATACLASS_OPTIONS = ("init", "repr", "eq", "order", "unsafe_hash", "frozen")
 FIELD_OPTIONS = ("default", "default_factory", "init", "repr", "hash", "compare", "kw_only")
+MISSING = type(dataclasses.MISSING)  # A class that loky has returned has another instance of it.
 DESCRIPTORS_OF_STORAGE = (types.MemberDescriptorType, types.GetSetDescriptorType)
 
 # The members that a node's Python creates itself, or that only other versions have.
@@ -107,12 +109,19 @@ def _is_generated(member: Any) -> bool:
     function = member.__func__ if type(member) in (staticmethod, classmethod) else member
     if type(function) is not types.FunctionType:
         return False
-    if function.__code__.co_filename == "<string>":
+    if _is_compiled_from_string(function):
         # Dataclasses and named tuples compile their special methods from strings.
         return function.__name__.startswith("__")
     inner = getattr(function, "__wrapped__", None)
     is_standard = function.__globals__.get("__name__") in GENERATORS
     return is_standard and (inner is None or _is_generated(inner))
+
+
+def _is_compiled_from_string(function: types.FunctionType) -> bool:
+    code, home = function.__code__, str(function.__globals__.get("__name__"))
+    if code.co_filename != UNPICKLED:
+        return code.co_filename == "<string>"
+    return home.startswith("namedtuple_") or "__create_fn__." in getattr(code, "co_qualname", "")
 
 
 def _first_members(kind: type, members: dict[str, Any]) -> list[str]:
@@ -131,7 +140,7 @@ def _dataclass(kind: Any) -> dict[str, Any]:
     for name, field in kind.__dataclass_fields__.items():
         if not any(inherited.get(name) is field for inherited in bases):
             given = {option: getattr(field, option) for option in FIELD_OPTIONS}
-            given = {key: it for key, it in given.items() if it is not dataclasses.MISSING}
+            given = {key: it for key, it in given.items() if type(it) is not MISSING}
             role = field._field_type.name
             given["metadata"] = dict(field.metadata)
             fields.append((name, role, {} if role == "_FIELD_CLASSVAR" else given))

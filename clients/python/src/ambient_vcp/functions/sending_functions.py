@@ -191,6 +191,7 @@ def _send_globals(layer: Layer, namespace: Namespace, usage: Usage) -> None:
         # An undefined name is skipped: it raises a NameError on a node, as it does here.
         if name in namespace or (name in vars(builtins) and name != "__import__"):
             value = namespace[name] if name in namespace else vars(builtins)[name]
+            value = layer.frozen_value(namespace, name, value)
             if not is_built_in(name, value):
                 variable = _Variable(module, name, _without_decorators(layer, value), name)
                 _send_variable(layer, variable, usage.chains.get(name, WHOLE), usage)
@@ -239,7 +240,8 @@ def _send_members(
             if name == "__dict__":
                 _send_members(layer, module, WHOLE, usage, shown)
             else:
-                variable = _Variable(target, name, getattr(module, name), f"{shown}.{name}")
+                value = layer.frozen_value(namespace, name, getattr(module, name))
+                variable = _Variable(target, name, value, f"{shown}.{name}")
                 _send_variable(layer, variable, rest, usage)
 
 

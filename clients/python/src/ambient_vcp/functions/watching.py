@@ -9,15 +9,28 @@ from pathlib import Path
 from typing import Any
 
 from ..calls.encoding import expand
+from .function_names import usage_of
 from .habits.references import ENVIRONMENT, GLOBS
 from .layer import Layer
-from .riders import folder_names, watch, written_files
+from .riders import folder_names, printing, refusals, watch, written_files
 from .riding import run_first
 from .sent_paths import hidden_folders
 
 SQLITE = r"_?sqlite3\b.*"
 # Matches JSON in which a text or a string literal has such a folder, other than below the root.
 SPECIAL_FOLDER = re.compile(r"""(["']|[^"']/)(tmp|state|dev)[/"'\\]""")
+# The references for which a call gets each part of the rider `refusals`.
+REFUSED = {
+    r"(subprocess|os\.popen)\b.*": refusals.watch_subprocess,
+    r"_?signal\b.*": refusals.watch_signal,
+    r"os\.(system|fork)\b.*": refusals.watch_os,
+    r"(threading\.(Thread|Timer)|(concurrent|multiprocessing)\..*(ThreadPool|dummy)).*": (
+        refusals.watch_threads
+    ),
+    rf"({'|'.join(refusals.MISSING_MODULES)})\b.*": refusals.watch_imports,
+}
+# The references for which a call gets the rider `framing`.
+REAL_STDOUT = r"sys\.__stdout__\b.*|(os|posix|nt)\.(writev?|fdopen)\b.*"
 
 
 def watch_code(layer: Layer) -> None:
@@ -31,6 +44,22 @@ def watch_code(layer: Layer) -> None:
             run_first(layer, watch.watch_globs)
         if terms.keeps_files and habits.refers_to(SQLITE):
             run_first(layer, watch.watch_databases)
+
+
+def watch_refusals(layer: Layer) -> None:
+    if layer.context.terms.is_reusable:
+        return
+    imports = {it.module for source in layer.habits.functions for it in usage_of(source).imports}
+    for references, watcher in REFUSED.items():
+        if layer.habits.refers_to(references) or any(re.match(references, it) for it in imports):
+            run_first(layer, refusals.install)
+            run_first(layer, watcher)
+
+
+def keep_printed_text(layer: Layer) -> None:
+    if layer.context.terms.returns_printed:
+        run_first(layer, printing.install)
+        layer.own_habits().changed.add("stdout")  # A printed time is now part of the result.
 
 
 def watch_paths(layer: Layer, may_lose: bool) -> None:

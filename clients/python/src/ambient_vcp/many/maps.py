@@ -12,6 +12,7 @@ from typing import Any, Generic, TypeVar
 from ..base.errors import warn
 from ..base.progress import Progress, length
 from ..tasks.answers import TaskInfo
+from ..tasks.replicates import EqualReplicates
 from ..tasks.submission import Input
 from ..tasks.uploads.content import Content
 from ..tasks.work import Repair, Stream, Work
@@ -41,10 +42,14 @@ class Plan(Generic[T]):
     # Turns a batch of what `Prepare` returned into submissions, if that needs the event loop.
     finish: Finish | None = None
     repair: Repair | None = None
+    compares_replicates: bool = False
 
     def window(self, work: Work) -> Window[T]:
         progress = Progress(length(self.columns), self.progress)
-        return Window(work, self.finish, self.read, progress, self.return_exceptions, self.repair)
+        replicates = EqualReplicates() if self.compares_replicates else None
+        return Window(
+            work, self.finish, self.read, progress, self.return_exceptions, self.repair, replicates
+        )
 
 
 class Map(Stream[T]):

@@ -11,6 +11,7 @@ from typing import Any, Generic, TypeVar
 from ..base.errors import ApiError, MeshError
 from ..base.progress import Progress
 from ..tasks.answers import TaskFailed, TaskInfo
+from ..tasks.replicates import EqualReplicates
 from ..tasks.submission import Input
 from ..tasks.uploads.content import Content
 from ..tasks.waiting import AsyncTask
@@ -42,6 +43,7 @@ class Window(Generic[T]):
         progress: Progress,
         return_exceptions: bool,
         repair: Repair | None,
+        replicates: EqualReplicates | None,
     ) -> None:
         self._work = work
         self._finish = finish
@@ -59,6 +61,7 @@ class Window(Generic[T]):
         self._is_cancelled = False
         self._copies = CopyCounts()
         self._group = work.waiting.group("the map")
+        self._group.replicates = replicates
         work.waiting.open_maps.add(self._cancel)
 
     # --- In the thread that reads the input

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 import httpx
 
 from ..base.errors import MeshError
+from .quiet_client import QuietClient
 
 # Older releases of httpx do not wrap TLS errors.
 NETWORK_ERRORS = (httpx.TransportError, ssl.SSLError)
@@ -39,7 +40,7 @@ class Coordinators:
         self.urls = list(dict.fromkeys(urls))
         self.current = self.urls[0]
         # Probes use a separate connection pool, because silent requests may exhaust the main one.
-        self._probes = httpx.AsyncClient(verify=trust, timeout=PROBE_SECONDS) if urls[1:] else None
+        self._probes = QuietClient(verify=trust, timeout=PROBE_SECONDS) if urls[1:] else None
         self._looks: dict[str, asyncio.Future[str | None]] = {}
 
     async def close(self) -> None:

@@ -20,6 +20,7 @@ from ..base.errors import CLOSED, FORKED, ApiError, MeshError, Unreachable
 from .connection import find_connection
 from .early_response import is_direct, send_listening
 from .failover import NETWORK_ERRORS, Coordinators, ResumedBody, WatchedBody
+from .quiet_client import QuietClient
 from .tls_advice import EXPECTS_TLS, asks_for_tls, explain
 
 # Statuses that indicate a temporary failure and are retried.
@@ -69,7 +70,7 @@ class Api:
         self._coordinators = Coordinators(connection.urls, context)
         self._several = len(self._coordinators.urls) > 1
         headers = {"Authorization": f"Bearer {connection.token}"} if connection.token else None
-        self._http = httpx.AsyncClient(headers=headers, verify=context, timeout=60)
+        self._http = QuietClient(headers=headers, verify=context, timeout=60)
         self._met = False
         self._pid = os.getpid()
 

@@ -4,13 +4,17 @@
 from __future__ import annotations
 
 import copy
+import itertools
+import sys
 from collections.abc import Callable
 from typing import Any
 
 from joblib.parallel import FallbackToBackend, ParallelBackendBase
 
 from ..blocking import Mesh
+from ..blocking.unread import Outcome
 from ..functions.origins import Origins, top_level
+from ..functions.seeds import Seeds
 from ..tasks.files import repeatable
 from .batches import Batches, Future, attempt, count_threads, default_mesh, failed
 from .reports import Reports
@@ -32,7 +36,7 @@ JOBLIBS_OPTIONS = {
 
 class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
     """Runs each batch of calls as one task. `mesh` defaults to `Mesh()`, and the other options are
-    `initializer`, `initargs` and those of `mesh.function`."""
+    `initializer`, `initargs`, `seed_per_call` and those of `mesh.function`."""
 
     default_n_jobs = -1
     supports_inner_max_num_threads = True  # A call has one thread.
@@ -49,6 +53,7 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
         self._options = self._given
         self._threads: int | None = None
         self._origins = Origins({})
+        self._loops = itertools.count()  # The copies that `configure` makes share it.
 
     @property
     def _mesh(self) -> Mesh:
@@ -79,8 +84,11 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
     def start_call(self) -> None:
         ignored = {"mesh", *JOBLIBS_OPTIONS}
         options = {name: it for name, it in self._options.items() if name not in ignored}
-        self._reports = Reports(self._mesh, "the loop")
-        self._batches = Batches(self._mesh, options, self._reports)
+        seeds = Seeds(options, self._loops)
+        self._seeds = seeds.start_job()
+        self._reports = Reports(self._mesh, "the loop", "batch_size")
+        self._outcome = Outcome(self._reports.unread)
+        self._batches = Batches(self._mesh, options, self._reports, seeds.are_per_call)
 
     def stop_call(self) -> None:
         self._reports.warn_of_doubt()
@@ -96,9 +104,11 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
                 homes = {top_level(getattr(it, "__module__", "")) for it in functions}
                 reports_changes = self.parallel.n_jobs == 1 and homes != {"sklearn"}
                 items = [portable(it, self._origins) for it in func.items]
-                future = self._batches.submit(items, reports_changes)
+                [future] = self._batches.submit([items], self._seeds, reports_changes)
         except Exception as error:
             future = failed(error)
+        outcome = self._outcome
+        future.add_done_callback(lambda it: outcome.record(it.exception()))
         future.add_done_callback(callback)
         return future
 
@@ -108,5 +118,9 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
         return list(map(add_advice, out.result()))
 
     def abort_everything(self, ensure_ready: bool = True) -> None:
+        # joblib calls this while it raises an exception, and when its generator is dropped.
+        if sys.exc_info()[0] not in (None, GeneratorExit):
+            self._outcome.is_read = True
+        self._outcome.report()
         self._batches.cancel()
         self._reports.warn_of_doubt(is_abandoned=True)

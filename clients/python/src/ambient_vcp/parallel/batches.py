@@ -8,31 +8,28 @@ remaining calls run again with a task each.
 from __future__ import annotations
 
 import concurrent.futures
-import dataclasses
 import errno
 import functools
 import os
-import threading
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any
 
-from ..base.errors import ApiError, MeshError, warn
-from ..blocking import Mesh, Task
-from ..blocking.call_series import CallSeries
+from ..base.errors import ApiError, warn
+from ..blocking import Mesh
 from ..calls.decoding import expect
-from ..functions import Calls
+from ..functions import is_reusable
 from ..functions.habits.random_generators import SentGenerators
-from ..functions.layer import Layer
-from ..functions.reducing import Extended
-from ..functions.riders import batch
+from ..functions.seeds import CallSeeds
 from ..tasks.answers import TaskFailed
 from ..tasks.arguments import SAME_NUMBERS
-from ..tasks.files import repeatable
 from ..tasks.submission import refuse_repair
 from .exceptions import recreate
-from .extras import Item, add_worker, replace_joblib
+from .extras import Item
 from .reports import Reports
+from .sending import Batch, BatchSender, Sent
+from .timeouts import BatchTimedOut, Timeouts
 
 ASSUMED_THREADS = 8  # if no node is online yet, or the token may not list them
 # A batch grows until it reaches one of these.
@@ -44,133 +41,135 @@ LIMIT_ERRNOS = (errno.EMFILE, errno.ENOMEM, errno.ENOSPC)
 Future = concurrent.futures.Future[list[Any]]
 
 
-@dataclasses.dataclass(frozen=True)
-class _Sent:
-    items: list[Item]
-    reports_changes: bool
-    calls: Calls
-    size: int  # in bytes
-    task: Task[Any]
-
-
 class Batches:
-    """The batches of one loop. `options` are those of `mesh.function`, `initializer` and
-    `initargs`."""
+    """The batches of one loop. `options` are as for BatchSender. With `is_seeded`, each call has a
+    seed of its own."""
 
-    def __init__(self, mesh: Mesh, options: Mapping[str, Any], reports: Reports) -> None:
+    def __init__(
+        self, mesh: Mesh, options: Mapping[str, Any], reports: Reports, is_seeded: bool
+    ) -> None:
         refuse_repair(options)
-        own = {**options, "exact": True}
-        own.update((name, it.copy()) for name, it in options.items() if type(it) is dict)
-        self._initializer = own.pop("initializer", None)
-        self._initargs = tuple(own.pop("initargs", None) or ())
-        if self._initializer is not None and not callable(self._initializer):
-            raise TypeError("initializer must be a callable")
-        if own.get("reuse") and own.get("seed") is None:
+        self.sender = BatchSender(mesh, options, reports.group)
+        has_seed = is_seeded or options.get("seed") is not None
+        if options.get("reuse") and not has_seed:
             warn(SAME_NUMBERS)
-        if own.get("files") is not None:
-            own["files"] = repeatable(own["files"])
-        self._remote = mesh.function(**own)
+        self._loop = mesh._loop
         self._reports = reports
-        self._series: dict[str, CallSeries] = {}
+        self._is_seeded = is_seeded
         self._generators = mesh._async._environments.generators
-        self._sending = threading.RLock()
-        self._is_cancelled = self._lacks_joblib = False
+        # After a timeout, a task with checkpoints may go on from the last one.
+        has_checkpoints = options.get("checkpoints") or options.get("checkpoint_gas")
+        self._timeouts = None if has_checkpoints else Timeouts(mesh._async._work.waiting)
         self.size = 1  # the best number of calls for the next batch
         # Batches depend on timing, so their tasks and files would differ from run to run.
-        is_single = own.get("reuse") or own.get("seed") is not None or own.get("out") is not None
-        self._max_size = 1 if is_single else BATCH_CALLS
+        has_out = options.get("out") is not None
+        self._max_size = 1 if options.get("reuse") or has_seed or has_out else BATCH_CALLS
+        # A further task must not add a row to a set, or files to a folder.
+        may_add_task = not (is_seeded or has_out or is_reusable(options))
+        self.measures_initializer = may_add_task and options.get("initializer") is not None
+        self._measurement = attempt(list)
+        self._running: set[Future] = set()
 
     def submit(
-        self,
-        items: list[Item],
-        reports_changes: bool = False,
-        generators: SentGenerators | None = None,
-    ) -> Future:
-        """Returns the future of the calls' results, which also gets any error in sending them."""
-        try:
-            with self._sending:
-                sent = self._send(items, reports_changes, generators or self._generators)
-        except Exception as error:
-            if len(items) > 1 and isinstance(error, (ApiError, ValueError)):  # It may be too large.
-                return self._submit_each(items, reports_changes, [])
-            return failed(error)
-        future = Future()
-        sent.task.add_done_callback(lambda _: gather([self._finish(sent)], future))
-        return future
+        self, chunks: list[list[Item]], seeds: CallSeeds, reports_changes: bool = False
+    ) -> list[Future]:
+        """Returns a future for the results of each chunk of calls, which also gets any error in
+        sending them."""
+        batch = functools.partial(
+            Batch, generators=self._generators, reports_changes=reports_changes
+        )
+        # Every call draws from `seeds`, because that also gives the warning of a shared seed.
+        seeded = [[(item, next(seeds)) for item in chunk] for chunk in chunks]
+        if not self._is_seeded:
+            return self._submit(*map(batch, chunks))
+        singles = ([batch([item], seed=seed) for item, seed in chunk] for chunk in seeded)
+        return [gather(self._submit(*chunk), Future()) for chunk in singles]
 
     def cancel(self) -> None:
         """Cancels the unfinished batches, and all later ones."""
-        self._is_cancelled = True
-        with self._sending:
-            started = list(self._series.values())
-        for series in started:
-            series.cancel()
+        self.sender.cancel()
 
-    def _send(self, items: list[Item], reports_changes: bool, generators: SentGenerators) -> _Sent:
-        def extend(layer: Layer) -> None:
-            add_worker(layer, items, self._initializer, reports_changes)
-            if self._lacks_joblib:
-                replace_joblib(layer)
+    def _submit(self, *batches: Batch) -> list[Future]:
+        return list(map(self._follow, batches, self.sender.send([*batches])))
 
-        if self._is_cancelled:
-            raise concurrent.futures.CancelledError
-        series = self._series_for(_name(items))
-        calls = series.calls
-        calls._definition._sent_generators = generators
-        first: list[Item] = []
-        if self._initializer is not None:
-            first.append((self._initializer, self._initargs, {}))
-        called = [it for it, _, _ in first + items]
-        call, content = calls.prepare((Extended(first + items, extend),), called)
-        try:
-            task = series.submit(call, content)
-        except (TypeError, MeshError) as error:
-            is_missing = "joblib" in call.required and not isinstance(error, ApiError)
-            if self._lacks_joblib or not is_missing:
-                raise
-            self._lacks_joblib = True
-            return self._send(items, reports_changes, SentGenerators())
-        return _Sent(items, reports_changes, calls, len(content) + call.file_bytes, task)
+    def _follow(self, batch: Batch, sent: Sent | Exception) -> Future:
+        has_several = len(batch.items) > 1
+        if isinstance(sent, Exception):
+            if has_several and isinstance(sent, (ApiError, ValueError)):  # It may be too large.
+                return self._submit_each(batch, [])
+            return failed(sent)
+        if has_several and self._timeouts is not None:
+            self._loop.call_soon(functools.partial(self._timeouts.watch, sent.task._task))
+        future = Future()
+        self._running.add(future)
+        sent.task.add_done_callback(lambda _: self._settle(sent, future))
+        return future
 
-    def _finish(self, sent: _Sent) -> Future:
+    def _settle(self, sent: Sent, future: Future) -> None:
+        parts = [self._finish(sent)]
+        self._running.discard(future)
+        if not self._running:  # The program might end before the advice is given.
+            parts.append(self._measurement)
+        gather(parts, future)
+
+    def _finish(self, sent: Sent) -> Future:
         try:
             results = self._read(sent)
         except Exception as error:
-            if len(sent.items) == 1 or not _may_be_a_limit(error):
+            if len(sent.batch.items) == 1 or not _may_be_a_limit(error):
                 return failed(error)
             results = []
-        return self._submit_each(sent.items, sent.reports_changes, results)
+        return self._submit_each(sent.batch, results)
 
-    def _submit_each(self, items: list[Item], reports_changes: bool, results: list[Any]) -> Future:
+    def _submit_each(self, batch: Batch, results: list[Any]) -> Future:
         """Completes the results of a batch, with a task for each call that has none."""
         parts = [attempt(lambda: results)]
-        if len(results) < len(items):
-            self.size, self._max_size = 1, min(self._max_size, len(items) // 2)
+        if len(results) < len(batch.items):
+            self.size, self._max_size = 1, min(self._max_size, len(batch.items) // 2)
         generators = SentGenerators()  # Sending a call again does not repeat its draws.
-        for item in items[len(results) :]:
-            parts.append(self.submit([item], reports_changes, generators))
+        for item in batch.items[len(results) :]:
+            parts += self._submit(replace(batch, items=[item], generators=generators))
             if parts[-1].done() and parts[-1].exception() is not None:
                 break
         return gather(parts, Future())
 
-    def _read(self, sent: _Sent) -> list[Any]:
+    def _read(self, sent: Sent) -> list[Any]:
         """Returns the results of the first calls or of all, or raises a call's exception."""
-        task: Any = sent.task
-        match task.result():
-            case (list(results), error, list(shown), *notes):
-                completed = task._task._completed
-                if len(sent.items) > 1 and completed.data["result"].get("memory_refused"):
-                    return []  # A call may have caught the error, and have enough memory alone.
-                self._reports.show(completed, shown, sent.calls)
+        count = len(sent.batch.items)
+        match sent.task.result():
+            case (list(results), described, list(shown), *notes):
+                task, error = sent.completed, None
+                if described is not None:
+                    error = recreate(described, sent.calls.sent_classes, task.id)
+                usage = task.data["result"]
+                # A call may have caught a MemoryError, and have enough memory alone.
+                if count > 1 and (usage.get("memory_refused") or _may_be_a_limit(error)):
+                    return []
+                self._reports.show(task, shown, sent.calls)
                 if error is not None:
-                    raise recreate(error, sent.calls.sent_classes, task.id)
-                sent.calls.warn_of_caught_errors(completed)
+                    raise error
+                sent.calls.warn_of_caught_errors(task)
                 if notes:
-                    self._reports.warn(_name(sent.items), expect(dict, notes[0]))
-                if 0 < len(results) <= len(sent.items):
-                    self._adapt(len(results), sent.size, completed.data["result"])
+                    self._reports.warn(sent.batch.name, expect(dict, notes[0]))
+                if 0 < len(results) <= count:
+                    self._adapt(len(results), sent.size, usage)
+                    if self.measures_initializer and self._reports.initializer.add(usage):
+                        self._measure_initializer()
                     return results
-        raise ValueError(f"the result of task {task.id} is not that of its calls")
+        raise ValueError(f"the result of task {sent.task.id} is not that of its calls")
+
+    def _measure_initializer(self) -> None:
+        [sent] = self.sender.send([Batch([(int, (), {})], SentGenerators())])
+        if isinstance(sent, Exception):  # The user's calls must not fail for the sake of advice.
+            return
+
+        def compare(_: object) -> None:
+            if not sent.task.cancelled() and sent.task.exception() is None:
+                self._reports.initializer.compare(sent.completed.data["result"])
+            self._measurement.set_result([])
+
+        self._measurement = Future()
+        sent.task.add_done_callback(compare)
 
     def _adapt(self, size: int, sent_bytes: int, result: dict[str, Any]) -> None:
         """Sizes batches by their time on a node, because the rest is the same for any size."""
@@ -182,29 +181,13 @@ class Batches:
         )
         self.size = max(1, min(int(size * growth), self._max_size))
 
-    def _series_for(self, name: str) -> CallSeries:
-        """Returns the calls that run batches. Messages name them after the user's function."""
-        if name not in self._series:
-            run = functools.partial(batch.run)
-            vars(run)["__name__"] = name
-            function = self._remote(run)
-            inner = function._function
-            inner._terms = dataclasses.replace(inner._terms, stores_large_values=True)
-            self._series[name] = CallSeries(function, self._reports.group)
-            self._series[name].calls.are_batches = True
-        return self._series[name]
 
-
-def _name(items: list[Item]) -> str:
-    return getattr(items[0][0], "__name__", "the function")
-
-
-def _may_be_a_limit(error: Exception) -> bool:
+def _may_be_a_limit(error: Exception | None) -> bool:
     if isinstance(error, TaskFailed):
         return error.reason in LIMITS
     if isinstance(error, OSError):
         return error.errno in LIMIT_ERRNOS
-    return isinstance(error, MemoryError)
+    return isinstance(error, (MemoryError, BatchTimedOut))
 
 
 def failed(error: BaseException) -> Future:

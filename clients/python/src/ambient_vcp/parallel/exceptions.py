@@ -24,15 +24,7 @@ def recreate(described: Any, sent: Iterable[Any], task_id: str) -> Exception:
     """Returns an exception of the nearest class that the caller has. `sent` are the classes that
     travelled with the call. Raises ValueError if the description is malformed."""
     try:
-        error = _create(_nearest(described["classes"], sent), expect(tuple, described["args"]))
-        if isinstance(error, OSError) and expect(str, described.get("errno", "")).startswith("E"):
-            error.errno = getattr(errno, described["errno"], None)
-            error.args = (error.errno, *error.args[1:])
-            if described["filename"] is not None:
-                error.filename = expect(str, described["filename"])
-        for name, value in expect(dict, described["attributes"]).items():
-            if not hasattr(type(error), name) and not is_array_hook(name):  # It must hide nothing.
-                vars(error)[name] = value
+        error = recreate_value(described, sent)
         text = expect(str, described["traceback"]).rstrip()
     except (AttributeError, LookupError, StopIteration, TypeError, ValueError) as cause:
         raise ValueError(f"the exception of task {task_id} cannot be decoded") from cause
@@ -41,8 +33,22 @@ def recreate(described: Any, sent: Iterable[Any], task_id: str) -> Exception:
     return error
 
 
+def recreate_value(described: Any, sent: Iterable[Any]) -> Exception:
+    """Returns an exception without its traceback, as when it is part of a result."""
+    error = _create(_nearest(described["classes"], sent), expect(tuple, described["args"]))
+    if isinstance(error, OSError) and expect(str, described.get("errno", "")).startswith("E"):
+        error.errno = getattr(errno, described["errno"], None)
+        error.args = (error.errno, *error.args[1:])
+        if described["filename"] is not None:
+            error.filename = expect(str, described["filename"])
+    for name, value in expect(dict, described["attributes"]).items():
+        if not hasattr(type(error), name) and not is_array_hook(name):  # It must hide nothing.
+            vars(error)[name] = value
+    return error
+
+
 def recreate_warning(described: Any, sent: Iterable[Any], task_id: str) -> Warning:
-    """Does the same for a warning."""
+    """Does the same as `recreate` for a warning."""
     try:
         classes, text = expect(tuple, described)
         warning = _create(_nearest(classes, sent), (_printable(expect(str, text)),))

@@ -16,15 +16,15 @@ from ..functions.riding import run_first
 Item = tuple[Any, Any, Any]  # a function, its arguments and its keyword arguments
 
 
-def add_worker(layer: Layer, items: list[Item], initializer: Any, reports_changes: bool) -> None:
-    """Adds the rider `worker` to a layer that has encoded the items and their code."""
-    shared: list[Any] = []
-    if len(items) > 1 or reports_changes:
-        nodes = [*layer._repeated, *_nodes(layer._steps["fill"])]
-        shared = list(_mutable(layer, (node.value for node in nodes)))
+def add_worker(
+    layer: Layer, items: list[Item], initializer: Any, reports_changes: bool, below: Iterable[Any]
+) -> None:
+    """Adds the rider `worker` to a layer that has encoded the items and their code. `below` are
+    the mutable values in a snapshot."""
+    shared = [*shared_values(layer), *below] if len(items) > 1 or reports_changes else []
     if reports_changes and not shared:
         parts = ((function, *args, *keywords.values()) for function, args, keywords in items)
-        reports_changes = bool(list(_mutable(layer, parts)))
+        reports_changes = bool(list(mutable(layer, parts)))
     if initializer is not None:  # Setting globals is its purpose.
         name = getattr(getattr(initializer, "func", initializer), "__name__", "")
         layer.warnings = [it for it in layer.warnings if not reports_set_global(it, name)]
@@ -42,6 +42,12 @@ def replace_joblib(layer: Layer) -> None:
             run_first(layer, nested.install, worker.checksum)
 
 
+def shared_values(layer: Layer) -> Iterator[Any]:
+    """Yields the mutable values of a layer that several calls can reach."""
+    nodes = [*layer._repeated, *_nodes(layer._steps["fill"])]
+    return mutable(layer, (node.value for node in nodes))
+
+
 def _nodes(tree: Any) -> Iterator[Node]:
     if isinstance(tree, Node):
         yield tree
@@ -50,11 +56,11 @@ def _nodes(tree: Any) -> Iterator[Node]:
             yield from _nodes(part)
 
 
-def _mutable(layer: Layer, values: Iterable[Any]) -> Iterator[Any]:
+def mutable(layer: Layer, values: Iterable[Any]) -> Iterator[Any]:
     """Yields those of the encoded values that have an identity and a state on a node."""
     for value in values:
         if type(value) in (tuple, frozenset):
-            yield from _mutable(layer, value)
+            yield from mutable(layer, value)
         elif node := layer._seen.get(id(value)):
             if type(node.tree) is not dict or "__import__" not in node.tree:
                 yield value

@@ -10,14 +10,15 @@ from typing import Any
 
 from ..base.errors import warn_of_difference
 from ..blocking import Mesh
+from ..blocking.unread import UnreadFailures
 from ..calls.decoding import expect
 from ..functions import Calls
+from ..functions.printed import OUR_LINES, escaped, show_text, split_output, suggest_stdout
 from ..functions.riders import batch
-from ..packages.repairs import FAILED_IMPORT
-from ..tasks.answers import TaskInfo
+from ..tasks.answers import Answer, TaskInfo
 from .exceptions import recreate_warning
+from .initializer_cost import InitializerCost
 
-OUR_LINES = re.compile(rf"(ambient_vcp: |{FAILED_IMPORT.pattern}).*\n")
 MAX_STATES = 100  # With more checksums, two could be equal by chance.
 MAX_WARNING_CHARACTERS = 4096
 
@@ -25,9 +26,11 @@ MAX_WARNING_CHARACTERS = 4096
 class Reports:
     """The reports on the batches of one `Parallel` loop or one pool."""
 
-    def __init__(self, mesh: Mesh, name: str) -> None:
+    def __init__(self, mesh: Mesh, name: str, size_option: str) -> None:
         self._loop = mesh._loop
         self.group = mesh._async._work.waiting.group(name)
+        self.unread = UnreadFailures(name)
+        self.initializer = InitializerCost(size_option)
         self._shown: set[object] = set()
         self._states: set[int] = set()  # those of generators, before a task's first draw
 
@@ -44,8 +47,11 @@ class Reports:
             if self._is_new((type(warning), str(warning))):
                 warnings.showwarning(warning, type(warning), f"task {task.id}", 0, line="")
         if text:
-            escaped = (it if it.isprintable() or it in "\n\t" else ascii(it)[1:-1] for it in text)
-            print("".join(escaped), end="", file=sys.stderr, flush=True)
+            print(escaped(text), end="", file=sys.stderr, flush=True)
+        stdout = calls._function._stdout
+        show_text(split_output(Answer.read(task).bytes)[1], stdout)
+        if text and stdout is None:
+            suggest_stdout()
 
     def warn(self, name: str, notes: dict[str, Any]) -> None:
         """Warns of what the rider `worker` observed in the calls of the function `name`."""

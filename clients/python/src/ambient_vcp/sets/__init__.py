@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import asyncio
+from array import array
+from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
@@ -20,6 +22,7 @@ from ..tasks import waiting
 from ..tasks.answers import TaskInfo
 from ..tasks.arguments import rows, warn_of_replicates
 from ..tasks.doubt import Doubt
+from ..tasks.replicates import EqualReplicates, combination_of
 from ..tasks.retries import RepairReport
 from ..tasks.retry_advice import ask_for_retries, describe_retry
 from ..tasks.saving import warn_of_discarded
@@ -27,6 +30,7 @@ from ..tasks.submission import TIME_LIMIT, Input, Prepared, Program, refuse_repa
 from ..tasks.uploads.uploader import for_each
 from ..tasks.work import BATCH, Stream, Work
 from .batches import SetItem, items_of_set
+from .kept_files import with_kept_files
 from .parameters import Parameters
 from .reading import Reading
 from .results import result_rows, warn_of_items
@@ -34,6 +38,8 @@ from .stages import ids_to_follow, retry_stage, warn_if_incomplete
 from .tasks import Sweep, SweepTask
 
 Rows = list[dict[str, Any]]  # An alias, because AsyncSets has a method named `list`.
+
+REMEMBERED_SETS = 16
 
 
 @dataclass(frozen=True)
@@ -111,6 +117,8 @@ class AsyncSets:
         self._api = work.api
         self._work = work
         self._advised: dict[str, Any] | None = None  # the set about which advice was last asked
+        # The combination of each row in the latest sets, since tasks do not show their arguments.
+        self._submitted: deque[tuple[str, Sequence[int]]] = deque(maxlen=REMEMBERED_SETS)
 
     async def submit(
         self,
@@ -122,14 +130,17 @@ class AsyncSets:
         name: str | None = "",
         on_failure: str = "continue",
         copies: bool = False,
+        keep_files: bool = False,
         function: str | None = None,
         time_limit: int = TIME_LIMIT,
         **options: Any,
     ) -> SetInfo:
         """Submits a task for each pair of `args` and `inputs`, as one set. With
         `on_failure="cancel"`, the first failure cancels the other tasks. With `copies`, a task that
-        takes much longer than the others is copied to idle nodes."""
+        takes much longer than the others is copied to idle nodes. With `keep_files`, what a program
+        from vcp-build writes into its working folder becomes the files of its task."""
         refuse_repair(options)
+        options = await with_kept_files(self._work, program, options, keep_files)
         module = await self._work.upload(program)
         options = await self._work.with_files(options)
         tasks = list(rows(args, inputs))
@@ -138,7 +149,10 @@ class AsyncSets:
             for each, input in warn_of_replicates(tasks, options)
         )
         terms = _terms(name, len(tasks), on_failure, copies)
-        return await self.get(await self._create(terms, bodies))
+        combinations = array("q")
+        id = await self._create(terms, bodies, lambda it: combinations.append(combination_of(it)))
+        self._submitted.append((id, combinations))
+        return await self.get(id)
 
     async def sweep(
         self,
@@ -150,6 +164,7 @@ class AsyncSets:
         name: str | None = "",
         on_failure: str = "continue",
         copies: bool = False,
+        keep_files: bool = False,
         function: str | None = None,
         time_limit: int = TIME_LIMIT,
         **options: Any,
@@ -159,10 +174,11 @@ class AsyncSets:
         `parameters` maps names to lists of values, or is a data frame or a list of mappings with a
         row for each task. `{name}` and `{index}` are replaced in `args`, `input`, `env` and the
         paths in `files`. If `program` is a module's name and the first argument is a local file,
-        that script is sent too, with the Python modules beside it that it imports. `on_failure` and
-        `copies` are as for `submit`.
+        that script is sent too, with the Python modules beside it that it imports. `on_failure`,
+        `copies` and `keep_files` are as for `submit`.
         """
         refuse_repair(options)
+        options = await with_kept_files(self._work, program, options, keep_files)
         settings = {**options, "name": name, "function": function}
         sweep = Sweep(program, parameters, args, input, settings)
         module = await self._work.upload(program)
@@ -177,7 +193,12 @@ class AsyncSets:
 
         bodies = await for_each(sweep.tasks, prepare)
         terms = _terms(name, len(bodies), on_failure, copies)
-        return await self.get(await self._create(terms, warn_of_replicates(bodies, options)))
+        id = await self._create(terms, warn_of_replicates(bodies, options))
+        self._submitted.append((id, array("q", map(SweepTask.combination, sweep.tasks))))
+        return await self.get(id)
+
+    def _replicates(self, id: str) -> EqualReplicates:
+        return EqualReplicates(dict(self._submitted).get(id, ()))
 
     async def _create(
         self,
@@ -287,6 +308,10 @@ class AsyncSets:
         warn_if_incomplete(reading.sets[0])
         warn_of_items((f"item {item.index}", item.details) for item in items)
         warn_of_discarded(item.task for item in items)
+        replicates = self._replicates(id)
+        for item in items:
+            replicates.add_row(item.task)
+        replicates.warn()
         return result_rows([item.as_task() for item in items], exit_codes)
 
     async def delete(self, /, id: str) -> None:
@@ -309,4 +334,4 @@ class AsyncSets:
         """Yields a set's tasks and their results in order, optionally filtered by status. With
         `repair`, it first waits as `wait` does, and raises RepairFailed if new doubt arises."""
         filters = {} if status is None else {"status": status}
-        return Stream(Reading(self._api, [id], repair).stream(filters))
+        return Stream(Reading(self._api, [id], repair).stream(filters, self._replicates(id)))

@@ -14,6 +14,7 @@ from ..tasks import task_group
 from ..tasks.answers import TaskInfo
 from ..tasks.doubt import Doubt, give_warning
 from ..tasks.obstacles import CHECK_SECONDS, Obstacles
+from ..tasks.replicates import EqualReplicates
 from ..tasks.retries import RepairReport, send_retry
 
 REPAIR_ROUNDS = 3
@@ -86,7 +87,9 @@ class Reading:
         self._finish(now, seen)
         return results
 
-    async def stream(self, filters: dict[str, str]) -> AsyncGenerator[Sequence[TaskInfo], None]:
+    async def stream(
+        self, filters: dict[str, str], replicates: EqualReplicates
+    ) -> AsyncGenerator[Sequence[TaskInfo], None]:
         """Yields the rows of a single set as they are now, or with `repair` once they are sound."""
         if self._repair:
             await self.wait()
@@ -100,11 +103,13 @@ class Reading:
                 seen.add_task(task)
                 if self._repair and seen:
                     break
-                yield [TaskInfo.read(task)]
+                replicates.add_row(row := TaskInfo.read(task))
+                yield [row]
         except BaseException:
             if not self._said:
                 self._say(seen.warning(self._subject), may_raise=False)
             raise
+        replicates.warn()
         self._finish(await self._look_again(), seen)
 
     def warn(self) -> None:

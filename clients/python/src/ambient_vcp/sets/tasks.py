@@ -28,6 +28,12 @@ class SweepTask:
     files: list[File]
     options: dict[str, Any]
 
+    def combination(self) -> int:
+        """Hashes what the program is given, as far as placeholders can change it."""
+        paths = list(map(_templates_of, self.files))
+        input = self.input if isinstance(self.input, (str, Path)) else None
+        return hash((input, repr((self.args, paths, self.options.get("env")))))
+
 
 class Sweep:
     """The tasks of a sweep, and the files that all of them read. Creating it reports mistakes, such
@@ -94,10 +100,7 @@ class Sweep:
     def _about_equal_tasks(self) -> Iterator[str]:
         first_by_hash: dict[int, int] = {}
         for index, task in enumerate(self.tasks):
-            paths = list(map(_templates_of, task.files))
-            input = task.input if isinstance(task.input, (str, Path)) else None
-            given = hash((input, repr((task.args, paths, task.options.get("env")))))
-            if (first := first_by_hash.setdefault(given, index)) != index:
+            if (first := first_by_hash.setdefault(task.combination(), index)) != index:
                 yield (
                     f"task {first} and task {index} get the same input and, through reuse or seed, "
                     "the same random numbers, so their results are equal; let replicates seed "

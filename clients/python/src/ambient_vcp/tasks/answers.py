@@ -24,6 +24,10 @@ from .retry_advice import CAUSES, Retries, advice_on_failure
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 NEWER_SYNTAX = 'For newer syntax, use python_version="3.13"'
+WORKING_FOLDER_ADVICE = (
+    "To keep what a program from vcp-build writes into its working folder, use keep_files=True in "
+    "mesh.sets.sweep or mesh.sets.submit, or `vcp exec` for a single task."
+)
 ADVICE_ON_CAUSES: dict[str, str] = {cause: texts["python"] for cause, texts in CAUSES.items()}
 # Advice for the user, keyed by how the last line of a Python traceback begins.
 ADVICE = {
@@ -58,6 +62,8 @@ ADVICE = {
         'If it is newer than Python 3.11, use python_version="3.13".'
     ),
     r"SyntaxError: .*\(nodes run Python 3\.11": f"{NEWER_SYNTAX}.",
+    # Modules from vcp-build name this flag when they have no place to write.
+    r".* needs --out": WORKING_FOLDER_ADVICE,
 }
 
 

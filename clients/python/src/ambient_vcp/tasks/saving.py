@@ -12,7 +12,7 @@ from urllib.parse import quote
 from ..base.errors import MeshError, warn
 from ..base.released_words import discarded_result_warning
 from ..net.transport import Api
-from .answers import Answer, TaskInfo
+from .answers import WORKING_FOLDER_ADVICE, Answer, TaskInfo
 from .result_folder import ResultFolder, saved_path
 
 
@@ -24,18 +24,26 @@ def warn_of_discarded(tasks: Iterable[TaskInfo]) -> None:
     """Repeats the sandbox's first warning that a program wrote a result outside /out."""
     for task in tasks:
         if (said := discarded_result_warning(task.log)) and said.isprintable():
-            return warn(f"task {task.id}: {said}")
+            return _warn_with_advice(f"task {task.id}: {said}")
 
 
 async def warn_of_lost_files(api: Api, answer: Answer) -> None:
     warn_of_discarded([answer.task])
     if "files" not in answer.task.data["result"]:
-        warn('no files were kept: a task has /out only with limits={"files_bytes": ...}')
+        _warn_with_advice(
+            'no files were kept: a task has /out only with limits={"files_bytes": ...}'
+        )
     elif not answer.listed_files:
         with suppress(MeshError):  # The task may be deleted, or the coordinator too old to answer.
             settings = (await api.request("GET", f"/tasks/{answer.task.id}/settings")).json()
             if settings.get("limits", {}).get("scratch_bytes"):
-                warn("no files were kept: what a program writes outside /out is discarded")
+                _warn_with_advice(
+                    "no files were kept: what a program writes outside /out is discarded"
+                )
+
+
+def _warn_with_advice(loss: str) -> None:
+    warn(f"{loss}. {WORKING_FOLDER_ADVICE}")
 
 
 async def warn_of_failed_rows(api: Api, answer: Answer, folder: object) -> None:

@@ -10,8 +10,10 @@ from typing import Any
 
 from ..base.errors import ApiError, MeshError, logger
 from ..net.transport import Api
+from ..receipts.claims import Request
 from .answers import TaskInfo
 from .doubt import Doubt, give_warning, is_in_doubt
+from .replicates import EqualReplicates, combination_of
 
 LAST_CHECK_SECONDS = 30  # how long finished results wait for the coordinator's last word
 CLOSING_SECONDS = 2  # the same for a job that is abandoned, as after Ctrl-C
@@ -39,6 +41,7 @@ class TaskGroup:
         self._doubted: set[str] = set()
         self._example = ""
         self.unreported = Doubt()
+        self.replicates: EqualReplicates | None = None  # set by the jobs that run a program
 
     @property
     def is_checked(self) -> bool:
@@ -54,7 +57,7 @@ class TaskGroup:
             self._pending.add(future)
             future.add_done_callback(self._pending.discard)
 
-    def receive(self, future: asyncio.Future[Any], task: TaskInfo) -> None:
+    def receive(self, future: asyncio.Future[Any], task: TaskInfo, request: Request | None) -> None:
         """Records an ended task, before its future gets the outcome."""
         self._pending.discard(future)
         if task.status == "cancelled":
@@ -65,11 +68,15 @@ class TaskGroup:
         if task.data.get("after") or "set_id" in task.data:
             self._derived.append(task.id)
         self._note(task.data)
+        if self.replicates and request:
+            self.replicates.add(task, combination_of(request))
 
     async def report(self, may_raise: bool = True, seconds: float | None = None) -> None:
         """Warns of the doubtful results that no earlier report has counted."""
         if self.is_checked:
             return
+        if self.replicates:
+            self.replicates.warn()
         count = len(self._received)
         try:
             await asyncio.wait_for(self._ask(), LAST_CHECK_SECONDS if seconds is None else seconds)

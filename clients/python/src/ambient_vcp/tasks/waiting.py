@@ -54,7 +54,7 @@ class AsyncTask(asyncio.Future[T]):
         self._first_id = id
         self._request: Request | None = None
         self._completed: TaskInfo | None = None
-        # Gets the failed task, and returns whether another takes its place.
+        # Gets the ended task, and returns whether another takes its place.
         self._repeat: Callable[[AsyncTask[T], TaskInfo], bool] | None = None
         self._stops = 0  # the number of calls of `stop` in progress
         self._group: TaskGroup | None = None  # None if the task is a job by itself
@@ -102,7 +102,7 @@ class AsyncTask(asyncio.Future[T]):
             if self._group is None:
                 warn_of_task(info.data, may_raise=is_completed)
             else:
-                self._group.receive(self, info)
+                self._group.receive(self, info, self._request)
                 if self._group.is_due:
                     await self._group.report(may_raise=is_completed)
         except MeshWarning as error:
@@ -122,6 +122,8 @@ class AsyncTask(asyncio.Future[T]):
             if not (may_repeat and self._repeat and self._repeat(self, info)):
                 self.fail(TaskFailed(info))
         elif not self.done() and self._completed is None:
+            if not self._stops and self._repeat and self._repeat(self, info):
+                return
             self._completed = replace(info, _request=self._request, _first_id=self._first_id)
             try:
                 result = self._read(self._completed)
@@ -212,7 +214,7 @@ class Waiting:
         return self.add(id, read)
 
     def redirect(self, task: AsyncTask[Any], id: str, request: Request) -> None:
-        """Lets a future wait for the task that replaces its failed one."""
+        """Lets a future wait for the task that replaces its first one."""
         if task.done():  # It was cancelled in the meantime.
             self.cancel(id)
             return

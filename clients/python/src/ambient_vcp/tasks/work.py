@@ -46,7 +46,7 @@ T = TypeVar("T")
 
 Submitted = tuple[dict[str, Any], Input | Content]  # like Prepared; the input may have been read
 Ready = tuple[dict[str, Any], Request]  # the body to send, and the client's record of it
-# Gets a failed task and its submission, and may return a submission to run in its place.
+# Gets an ended task and its submission, and may return a submission to run in its place.
 Repair = Callable[[TaskInfo, Json], Json | None]
 
 
@@ -119,7 +119,7 @@ class Work:
         return await self._finish(self._create(ready, read, repair, group)) if ready else []
 
     def _repeat(self, repair: Repair, task: AsyncTask[Any], failed: TaskInfo) -> bool:
-        """Starts to submit a failed task again, if it can be repaired."""
+        """Starts to submit a task again, if it gave no usable result and can be repaired."""
         if task._request is None or (body := repair(failed, task._request.body)) is None:
             return False
         repeating = asyncio.ensure_future(self._submit_again(task, failed, body))
@@ -141,7 +141,8 @@ class Work:
             _raise_if_refused(outcomes, 0)
             self.waiting.redirect(task, outcomes[0]["task_id"], request)
         except Exception as cause:  # Only the future can report it.
-            error = TaskFailed(failed)
+            unusable = MeshError(f"task {failed.id} must run again, but cannot: {cause}")
+            error = TaskFailed(failed) if failed.status == "failed" else unusable
             error.__cause__ = cause
             task.fail(error)
 

@@ -66,14 +66,14 @@ class FileReports:
             warn_of_difference(
                 f"{self._name} looked for {_shown(missed)}, which this machine has but nodes do "
                 "not: a path travels without its file. Pass ambient_vcp.send(path) in its place, "
-                "or use @mesh.function(files=[...])"
+                "or use the option files=[...]"
             )
         if not self._has_lost and (lost := list(_lost(report))):
             self._has_lost = True
             warn_of_difference(
                 f"{self._name} wrote {_shown(lost)} on the node, where files are discarded. To get "
                 "them back, write them in the working directory and use "
-                "@mesh.function(out=FOLDER); make temporary files with tempfile"
+                "the option out=FOLDER; make temporary files with tempfile"
             )
 
     def _missed(self, report: dict[str, list[str]]) -> Iterator[str]:

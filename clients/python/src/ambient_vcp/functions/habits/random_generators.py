@@ -7,6 +7,7 @@ import ast
 import functools
 import pickle
 import sys
+from collections.abc import Mapping
 from types import ModuleType
 from typing import Any
 
@@ -24,18 +25,32 @@ class SentGenerators:
     def __init__(self) -> None:
         # Each entry holds its generator, so that no other object can get the same id.
         self._states: dict[int, tuple[object, int]] = {}
+        self._frozen: Mapping[int, int | None] = {}
+
+    def with_frozen(self, states: Mapping[int, int | None]) -> SentGenerators:
+        """Returns a view in which the generators with these ids are sent in these states."""
+        view = SentGenerators()
+        view._states, view._frozen = self._states, states
+        return view
 
     def repeats(self, generator: object) -> bool:
         """Records a generator, and returns whether it was sent before in the same state."""
-        try:
-            entry = generator, hash(pickle.dumps(generator))
-        except (pickle.PicklingError, AttributeError):  # It may hold a lambda, for example.
+        state = self._frozen.get(id(generator)) or state_of(generator)
+        if state is None:
             return False
+        entry = generator, state
         is_repeated = self._states.get(id(generator)) == entry
         if len(self._states) >= REMEMBERED:
             self._states.clear()
         self._states[id(generator)] = entry
         return is_repeated
+
+
+def state_of(generator: object) -> int | None:
+    try:
+        return hash(pickle.dumps(generator))
+    except (pickle.PicklingError, AttributeError):  # It may hold a lambda, for example.
+        return None
 
 
 def reseeds_first(function: Any, generator: object, depth: int = 0) -> bool:

@@ -181,7 +181,7 @@ def lost_variables(name: str, variables: Iterable[str]) -> Iterator[str]:
     for variable in sorted(os.environ.keys() & variables):
         yield (
             f"{name} reads the environment variable {variable}, which is set here but not on "
-            f"nodes; pass it with @mesh.function(env={{{variable!r}: ...}})"
+            f"nodes; pass it with the option env={{{variable!r}: ...}}"
         )
 
 
@@ -217,7 +217,7 @@ def is_notable(reference: str) -> bool:
     if last in QUIET or LOUD.fullmatch(last) or is_reading(reference):
         return True
     starts = "tempfile.", "decimal.", "random.", "numpy.random.", "os.", SKLEARN_CALL
-    return reference.startswith(starts)
+    return reference.startswith((*starts, "subprocess.", "sys.setrecursionlimit", "sys.set_int_"))
 
 
 @dataclass(frozen=True)

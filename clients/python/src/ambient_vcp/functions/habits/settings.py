@@ -46,6 +46,9 @@ EQUIVALENTS = {
     "filterwarnings": ("simplefilter",),
     "setcontext": ("localcontext", "prec", "rounding", "traps"),
 }
+NODES_RECURSION_LIMIT = 1000
+NODES_DIGIT_LIMIT = 4300
+JEDIS_RECURSION_LIMIT = 3000  # Importing jedi sets it, and every notebook does so.
 REMEDY = "make the setting inside the function"
 
 
@@ -71,6 +74,13 @@ def _states(habits: Habits, packages: Collection[str]) -> Iterator[tuple[str, st
     """Yields the settings that differ from their defaults now, wherever they were made."""
     if habits.refers_to(r"_?(py)?decimal\b.*") and _decimal_is_adjusted():
         yield "setcontext", "decimal context"
+    if habits.functions and _recursion_limit_is_raised():
+        if not habits.refers_to(r"sys\.setrecursionlimit\b.*"):  # It may be a pool's initializer.
+            yield "setrecursionlimit", "recursion limit (the setting sys.setrecursionlimit)"
+    # Without a handler, a node's ValueError names the setting itself.
+    if (habits.catches or "suppress" in habits.names) and _digit_limit_is_changed():
+        if not habits.refers_to(r"sys\.set_int_max_str_digits\b.*"):
+            yield "set_int_max_str_digits", "limit on digits (sys.set_int_max_str_digits)"
     if "mpmath" in packages and (mpmath := sys.modules.get("mpmath")):
         if any(getattr(getattr(mpmath, it, None), "prec", 53) != 53 for it in ("mp", "iv")):
             yield "dps", "precision of mpmath (the setting mp.dps)"
@@ -80,6 +90,17 @@ def _states(habits: Habits, packages: Collection[str]) -> Iterator[tuple[str, st
     if "sklearn" in packages and hasattr(sklearn := sys.modules.get("sklearn"), "get_config"):
         if vars(sklearn)["get_config"]().get("transform_output", "default") != "default":
             yield "set_config", "output of scikit-learn's transformers (transform_output)"
+
+
+def _recursion_limit_is_raised() -> bool:
+    limit = sys.getrecursionlimit()
+    is_jedis = limit == JEDIS_RECURSION_LIMIT and "jedi" in sys.modules
+    return limit > NODES_RECURSION_LIMIT and not is_jedis
+
+
+def _digit_limit_is_changed() -> bool:
+    has_limit = hasattr(sys, "get_int_max_str_digits")  # since Python 3.10.7
+    return has_limit and sys.get_int_max_str_digits() != NODES_DIGIT_LIMIT
 
 
 def _decimal_is_adjusted() -> bool:

@@ -14,6 +14,7 @@ import tokenize
 from dataclasses import dataclass, field
 
 from ...base.mentions import Mention, mentions_in
+from ...base.syntax import parse
 from ..origins import THIS_PACKAGE, Origin, Origins, top_level
 
 MAX_MODULES = 200  # An editable installation can be a large package.
@@ -88,7 +89,7 @@ class _Scan:
         module = self._modules[name] = _Module(name, file)
         try:
             with tokenize.open(file) as source:
-                tree = ast.parse(source.read())
+                tree = parse(source.read())
         except (OSError, SyntaxError, ValueError):  # It is compiled, or has been edited.
             return
         self._run(module, tree)
