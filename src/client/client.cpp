@@ -21,16 +21,11 @@ constexpr int kLongestRunSeconds = 3'600;
 /// Larger inputs are uploaded separately, because they might exceed the request size limit.
 constexpr std::size_t kMaxInlineInputBytes = std::size_t{64} << 10;
 
-std::string text_of(const json::Value& object, std::string_view name) {
-  const auto member = object.find(name);
-  return member ? member->as_string().value_or("") : "";
-}
-
 /// Returns the string member `name` of a JSON response body.
 Result<std::string> text_in(std::string_view response, std::string_view name) {
   json::Document document;
   VCP_TRY_ASSIGN(const auto object, document.parse(response, 2 * json::Document::kMaxDepth));
-  std::string text = text_of(object, name);
+  std::string text = object.string_at(name);
   if (text.empty()) {
     return fail(Code::malformed, "the server's response has no " + std::string(name));
   }
@@ -41,12 +36,12 @@ Result<std::string> text_in(std::string_view response, std::string_view name) {
 Result<> check_completed(std::string_view task) {
   json::Document document;
   VCP_TRY_ASSIGN(const auto object, document.parse(task, 2 * json::Document::kMaxDepth));
-  const std::string status = text_of(object, "status");
+  const std::string status = object.string_at("status");
   if (status == "completed") return {};
   std::string message = "the task is " + status;
   const auto failure = object.find("failure");
   if (failure && failure->is(json::Kind::object)) {
-    message += ": " + text_of(*failure, "reason") + ": " + text_of(*failure, "detail");
+    message += ": " + failure->string_at("reason") + ": " + failure->string_at("detail");
   }
   return fail(Code::invalid, std::move(message));
 }

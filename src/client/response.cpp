@@ -61,12 +61,6 @@ Code code_of(unsigned status) {
   }
 }
 
-std::string string_member(const json::Value& object, std::string_view name) {
-  auto member = object.find(name);
-  if (!member) return {};
-  return member->as_string().value_or("");
-}
-
 /// Returns the text between `begin` and `end`, or the whole text if `begin` is not found.
 std::string_view between(std::string_view text, std::string_view begin, std::string_view end) {
   const std::size_t start = text.find(begin);
@@ -89,19 +83,19 @@ std::optional<Error> api_error_of(const Response& response) {
   auto problem = document.parse(response.body);
   if (!problem || !problem->is(json::Kind::object)) return std::nullopt;
   const auto status = problem->find("status");
-  const std::string message = string_member(*problem, "message");
+  const std::string message = problem->string_at("message");
   const bool is_ours = status && status->as_uint64() == response.status && !message.empty() &&
-                       !string_member(*problem, "error").empty();
+                       !problem->string_at("error").empty();
   if (!is_ours) return std::nullopt;
 
   Error error{.code = code_of(response.status), .message = message};
   auto fields = problem->find("errors");
   if (fields && fields->is(json::Kind::array)) {
     for (const auto& [name, field] : *fields) {
-      error.fields.push_back({string_member(field, "pointer"), string_member(field, "detail")});
+      error.fields.push_back({field.string_at("pointer"), field.string_at("detail")});
     }
   }
-  const std::string named = string_member(*problem, "cause");
+  const std::string named = problem->string_at("cause");
   if (const auto cause = named.empty() ? cause_of_older_problem(error) : parse_cause(named)) {
     error.fields.push_back(cause_entry(*cause));
   }

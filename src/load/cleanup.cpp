@@ -26,10 +26,10 @@ Result<> cancel_tasks(Target& target, const std::string& filter) {
     VCP_TRY_ASSIGN(const json::Value page, target.call_patiently(Verb::get, path));
     const auto items = page.find("items");
     if (!items) return fail(Code::malformed, "the server's list of tasks has no items");
-    cursor = text_in(page, "next_cursor");
+    cursor = page.string_at("next_cursor");
     std::string ids;
     for (const json::Item item : *items) {
-      ids += (ids.empty() ? "" : ",") + client::percent_encode(text_in(item.value, "task_id"));
+      ids += (ids.empty() ? "" : ",") + client::percent_encode(item.value.string_at("task_id"));
     }
     if (!ids.empty()) VCP_TRY(target.call_patiently(Verb::post, "/tasks/cancel?ids=" + ids));
   } while (!cursor.empty());

@@ -72,7 +72,7 @@ Result<> OwnTasks::read(std::span<const Submitted> tasks, Recorder& recorder, bo
     if (!items) return fail(Code::malformed, "the server's list of tasks has no items");
     // The list keeps the order of the ids, and leaves out those that it does not know.
     for (const json::Item item : *items) {
-      const auto id = TaskId::parse(text_in(item.value, "task_id")).value_or(TaskId());
+      const auto id = TaskId::parse(item.value.string_at("task_id")).value_or(TaskId());
       const auto found = std::ranges::find(tasks, id, &Submitted::id);
       if (found == tasks.end()) return fail(Code::malformed, "the server listed a wrong task");
       recorder.failed("task lost or deleted", static_cast<std::uint64_t>(found - tasks.begin()));
@@ -103,8 +103,8 @@ void OwnTasks::settle(const Submitted& task, const json::Value& shown, Recorder&
 /// an upper bound of the offset between the clocks, and the least bound errs on the slow side.
 Moment OwnTasks::end_of(const Submitted& task, const json::Value& shown) {
   const Moment now = Clock::now();
-  const auto created = parse_rfc3339(text_in(shown, "created_at"));
-  const auto ended = parse_rfc3339(text_in(shown, "updated_at"));
+  const auto created = parse_rfc3339(shown.string_at("created_at"));
+  const auto ended = parse_rfc3339(shown.string_at("updated_at"));
   if (!created || !ended) return now;
   clock_offset_ =
       std::min(clock_offset_, task.accepted.time_since_epoch() - created->time_since_epoch());

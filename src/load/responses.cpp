@@ -3,11 +3,6 @@
 
 namespace vcp::load {
 
-std::string text_in(const json::Value& object, std::string_view name) {
-  const auto member = object.find(name);
-  return member ? member->as_string().value_or("") : "";
-}
-
 std::uint64_t count_in(const json::Value& object, std::string_view name) {
   const auto member = object.find(name);
   return member ? member->as_uint64().value_or(0) : 0;
@@ -16,7 +11,7 @@ std::uint64_t count_in(const json::Value& object, std::string_view name) {
 std::string problem_in(std::string_view body) {
   json::Document document;
   const auto object = document.parse(body);
-  return object ? text_in(object->find("problem").value_or(*object), "detail") : "";
+  return object ? object->find("problem").value_or(*object).string_at("detail") : "";
 }
 
 Failure unexpected_status(unsigned status, std::string_view body) {
@@ -35,14 +30,14 @@ std::optional<Failure> failure_of(const json::Value& task, const std::optional<D
   const auto because = [&task](std::string reason, const std::string& detail = "") {
     return Failure{
         .reason = std::move(reason),
-        .example = "task " + text_in(task, "task_id") + (detail.empty() ? "" : ": ") + detail};
+        .example = "task " + task.string_at("task_id") + (detail.empty() ? "" : ": ") + detail};
   };
-  const std::string status = text_in(task, "status");
+  const std::string status = task.string_at("status");
   if (status.empty()) return Failure{.reason = "a response without a task"};
   if (status == "cancelled") return because("task cancelled");
   if (status == "failed") {
     const json::Value failure = task.find("failure").value_or(task);
-    return because("task failed: " + text_in(failure, "reason"), text_in(failure, "detail"));
+    return because("task failed: " + failure.string_at("reason"), failure.string_at("detail"));
   }
   if (status != "completed") {
     Failure failure = because("task still " + status, "if it needs more time, raise --timeout");
@@ -50,9 +45,9 @@ std::optional<Failure> failure_of(const json::Value& task, const std::optional<D
     return failure;
   }
   const json::Value result = task.find("result").value_or(task);
-  if (output && Digest::parse(text_in(result, "output_sha256")) != output) {
+  if (output && Digest::parse(result.string_at("output_sha256")) != output) {
     return because(kWrongOutput, "compare every byte, also a last line break: " +
-                                     json::quote(text_in(result, "output_text")));
+                                     json::quote(result.string_at("output_text")));
   }
   if (const auto suspect = task.find("suspect"); suspect && suspect->as_bool() == true) {
     return because("suspect result");

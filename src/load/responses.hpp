@@ -22,8 +22,7 @@ struct Failure {
 /// The one reason that no threshold tolerates.
 inline constexpr const char* kWrongOutput = "wrong output";
 
-/// Returns a member of an object, or "" or 0 if it is missing or has another type.
-[[nodiscard]] std::string text_in(const json::Value& object, std::string_view name);
+/// Returns a member of an object, or 0 if it is missing or has another type.
 [[nodiscard]] std::uint64_t count_in(const json::Value& object, std::string_view name);
 
 /// Returns the explanation in a problem document or a batch's line. Other bodies give "", because

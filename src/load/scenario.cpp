@@ -114,7 +114,7 @@ Result<std::string> empty_task(const Trial& trial) {
   const client::Request upload{
       .verb = client::Verb::post, .target = "/modules", .body = text, .content_type = "text/wat"};
   VCP_TRY_ASSIGN(const json::Value uploaded, trial.target.call(upload));
-  const std::string id = text_in(uploaded, "module_id");
+  const std::string id = uploaded.string_at("module_id");
   if (!Digest::parse(id)) return fail(Code::malformed, "the server's answer names no module");
   trial.footprint.module_id = id;
   const std::string task = fmt::format(

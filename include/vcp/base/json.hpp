@@ -54,6 +54,9 @@ class Value {
   /// Returns the member called `name`, or nullopt if it is missing or this is not an object.
   [[nodiscard]] std::optional<Value> find(std::string_view name) const;
 
+  /// Returns the member called `name`, or "" if it is missing or is not a string.
+  [[nodiscard]] std::string string_at(std::string_view name) const;
+
   /// Iterates over elements or members in source order.
   class Iterator;
   [[nodiscard]] Iterator begin() const;

@@ -14,6 +14,9 @@
 /// The demands that a task makes on the nodes that run it.
 namespace vcp::model {
 
+/// The most nodes that one task can ask for.
+inline constexpr std::uint32_t kMaxRanks = 1'000;
+
 /// Labels that a node must have. A label without a value matches any value.
 using WantedLabels = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
@@ -83,7 +86,7 @@ void describe(Visitor& visit, Is<Requirements> auto& r) {
                       .help = "How many different nodes run the task, each with its own rank. They "
                               "all start together.",
                       .least = 1,
-                      .greatest = 1'000});
+                      .greatest = kMaxRanks});
   visit(r.max_execution_time_sec,
         {.name = "max_execution_time_sec",
          .help = "More than 3600 needs `checkpoints`, and then applies to all stretches together.",

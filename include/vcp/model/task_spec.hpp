@@ -44,6 +44,7 @@ inline constexpr std::uint64_t kMaxCheckpointedGas = std::uint64_t{1} << 62;
 /// A state is hashed after this much gas for each byte of the memory limit.
 inline constexpr std::uint64_t kIntervalGasPerByte = 1'024;
 
+inline constexpr std::uint32_t kMaxMemoryMb = 4'096;
 inline constexpr std::uint64_t kMaxOutputBytes = 64 << 20;
 
 /// The largest content that nodes download. One task's files may become another task's input.
@@ -68,7 +69,7 @@ void describe(Visitor& visit, Is<Limits> auto& r) {
                         "More than 10^15 needs `checkpoints`.",
                 .least = 1,
                 .greatest = kMaxCheckpointedGas});
-  visit(r.memory_mb, {.name = "memory_mb", .least = 1, .greatest = 4'096});
+  visit(r.memory_mb, {.name = "memory_mb", .least = 1, .greatest = kMaxMemoryMb});
   visit(r.output_bytes, {.name = "output_bytes", .greatest = kMaxOutputBytes});
   visit(r.files_bytes, {.name = "files_bytes",
                         .help = "How many bytes the program may write to files under `/out`, which "

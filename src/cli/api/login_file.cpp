@@ -22,16 +22,13 @@ Result<client::SessionOptions> parse_login(std::string_view text) {
   json::Document document;
   VCP_TRY_ASSIGN(const json::Value object, document.parse(text));
   if (!object.is(json::Kind::object)) return fail(Code::malformed, "it is not a JSON object");
-  const auto member = [&object](std::string_view name) {
-    const auto found = object.find(name);
-    return found ? found->as_string().value_or("") : "";
-  };
-  client::SessionOptions login{
-      .server = member("server"), .ca_file = member("ca_file"), .token = member("token")};
+  client::SessionOptions login{.server = object.string_at("server"),
+                               .ca_file = object.string_at("ca_file"),
+                               .token = object.string_at("token")};
   if (login.server.empty()) return fail(Code::malformed, "it names no server");
   VCP_TRY(client::parse_urls(login.server));
   if (object.find("ca_fingerprint")) {
-    VCP_TRY_ASSIGN(login.authority, client::parse_fingerprint(member("ca_fingerprint")));
+    VCP_TRY_ASSIGN(login.authority, client::parse_fingerprint(object.string_at("ca_fingerprint")));
   }
   return login;
 }

@@ -121,8 +121,7 @@ Result<std::string> string_member(const Result<std::string>& response, std::stri
   VCP_TRY(response);
   json::Document document;
   VCP_TRY_ASSIGN(const json::Value object, document.parse(*response, kMaxJsonDepth));
-  const std::optional<json::Value> member = object.find(name);
-  return member ? member->as_string().value_or("") : "";
+  return object.string_at(name);
 }
 
 std::string outcome_of(const TaskInfo& task) {

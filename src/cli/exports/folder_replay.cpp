@@ -69,10 +69,8 @@ class Budget {
 
 /// Without a key, nothing shows that a coordinator has ever accepted these limits.
 bool has_possible_limits(const node::Lease& lease) {
-  constexpr std::uint32_t kMaxMemoryMb = 4'096;
-  constexpr std::uint32_t kMaxRanks = 1'000;
   const model::RunLimits& limits = lease.limits;
-  return limits.memory_mb <= kMaxMemoryMb && lease.size <= kMaxRanks &&
+  return limits.memory_mb <= model::kMaxMemoryMb && lease.size <= model::kMaxRanks &&
          limits.gas <= model::kMaxCheckpointedGas &&
          limits.checkpoint_interval.value_or(0) <= model::kMaxCheckpointedGas &&
          limits.output_bytes <= model::kMaxOutputBytes &&

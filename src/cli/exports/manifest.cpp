@@ -16,13 +16,8 @@ namespace {
 
 constexpr std::uint64_t kFormat = 1;
 
-std::string string_in(const json::Value& object, std::string_view name) {
-  const auto member = object.find(name);
-  return member ? member->as_string().value_or("") : "";
-}
-
 Result<Digest> hash_in(const json::Value& object, const std::string& name) {
-  if (const auto hash = Digest::parse(string_in(object, name))) return *hash;
+  if (const auto hash = Digest::parse(object.string_at(name))) return *hash;
   return fail(Code::invalid, name + " must be a hash");
 }
 
@@ -66,10 +61,10 @@ class ManifestParser {
   Result<> add_task(const json::Value& task) {
     VCP_TRY_ASSIGN(const Digest hash, hash_in(task, "sha256"));
     Entry entry{
-        .task_id = string_in(task, "task_id"), .name = string_in(task, "name"), .sha256 = hash};
+        .task_id = task.string_at("task_id"), .name = task.string_at("name"), .sha256 = hash};
     VCP_TRY(claim(entry.task_id, entry.name));
     if (task.find("continues")) {
-      const auto before = not_continued_.extract(string_in(task, "continues"));
+      const auto before = not_continued_.extract(task.string_at("continues"));
       if (before.empty()) {
         return fail(Code::invalid, "task " + entry.task_id +
                                        " must continue an earlier task that no other continues");
@@ -82,9 +77,9 @@ class ManifestParser {
   }
 
   Result<> add_row_without_result(const json::Value& object) {
-    RowWithoutResult row{.task_id = string_in(object, "task_id"),
-                         .name = string_in(object, "name"),
-                         .status = string_in(object, "status")};
+    RowWithoutResult row{.task_id = object.string_at("task_id"),
+                         .name = object.string_at("name"),
+                         .status = object.string_at("status")};
     VCP_TRY(claim(row.task_id, row.name));
     if (!is_name_part(row.status)) {
       return fail(Code::invalid, "task " + row.task_id + " has an invalid status");

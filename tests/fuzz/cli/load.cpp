@@ -20,10 +20,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   vcp::json::Document document;
   if (const auto line = task_template(text, "run")) {
     VCP_CHECK(!line->contains('\n'));
-    VCP_CHECK(text_in(document.parse(*line).value().find("tags").value(), kRunTag) == "run");
+    VCP_CHECK(document.parse(*line).value().find("tags").value().string_at(kRunTag) == "run");
   }
   if (const auto task = document.parse(text); task && !failure_of(*task, std::nullopt)) {
-    VCP_CHECK(text_in(*task, "status") == "completed");
+    VCP_CHECK(task->string_at("status") == "completed");
   }
   static_cast<void>(submitted_id(text));
   static_cast<void>(problem_in(text));

@@ -17,8 +17,7 @@ ResultRecord parse_result_record(std::string_view text) {
     text.remove_prefix(std::min(line.size() + 1, text.size()));
     const auto entry = document.parse(line.substr(0, kMaxLineBytes));
     const auto member = [&entry](std::string_view name) {
-      const auto value = entry ? entry->find(name) : std::nullopt;
-      return value ? value->as_string().value_or("") : "";
+      return entry ? entry->string_at(name) : "";
     };
     const std::string path = member("path");
     const auto content = Digest::parse(member("sha256"));

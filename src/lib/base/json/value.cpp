@@ -47,4 +47,9 @@ std::optional<std::string> Value::as_string() const {
   return std::nullopt;
 }
 
+std::string Value::string_at(std::string_view name) const {
+  const std::optional<Value> member = find(name);
+  return member ? member->as_string().value_or("") : "";
+}
+
 }  // namespace vcp::json

@@ -362,6 +362,14 @@ TEST(JsonValue, FindsMembersByTheirResolvedNames) {
   EXPECT_FALSE(value.find("\\u0062\\n"));
 }
 
+TEST(JsonValue, ReadsMembersThatAreNotStringsAsEmpty) {
+  Parsed parsed(R"({"text":"a\n","number":1})");
+  const Value value = *parsed;
+  EXPECT_EQ(value.string_at("text"), "a\n");
+  EXPECT_EQ(value.string_at("number"), "");
+  EXPECT_EQ(value.string_at("missing"), "");
+}
+
 TEST(JsonValue, FindsNothingInWhatIsNoObject) {
   Parsed parsed(R"(["a"])");
   EXPECT_FALSE((*parsed).find("a"));
