@@ -14,6 +14,14 @@ I32, I64, F32, F64, V128 = 0x7F, 0x7E, 0x7D, 0x7C, 0x7B
 GET, CALL, CALL_INDIRECT, DROP = b"\x20", b"\x10", b"\x11", b"\x1a"
 BR_TABLE, TRY_TABLE, CATCH_ALL = b"\x0e", b"\x1f", 2
 FUNCTION_TYPE, FUNCTION_NAMES, GLOBAL_SECTION = b"\x60", 1, 6
+# The instruction that pushes a zero of each type.
+ZEROS = {
+    I32: b"\x41\0",
+    I64: b"\x42\0",
+    F32: b"\x43" + bytes(4),
+    F64: b"\x44" + bytes(8),
+    V128: b"\xfd\x0c" + bytes(16),
+}
 # Matches any instruction but br_table and try_table. N stands for a number.
 INSTRUCTION = rb"""
       [\x02-\x04\x08\x0c\x0d\x10\x12\x20-\x26\x3f-\x42\xd0\xd2] N
@@ -133,6 +141,11 @@ def find_instructions(body: bytes, start: bytes) -> Iterator[int]:
             reader.position = found.end()
         else:
             skip_table(reader)
+
+
+def find_operands(body: bytes, opcode: bytes) -> Iterator[int]:
+    """Yields the first operand of each instruction with this opcode."""
+    return (Reader(body, at + len(opcode)).number() for at in find_instructions(body, opcode))
 
 
 def skip_table(reader: Reader) -> None:

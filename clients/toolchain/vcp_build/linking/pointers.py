@@ -22,12 +22,13 @@ from .linked import (
     I32,
     I64,
     V128,
+    ZEROS,
     Module,
     Signature,
     i64_const,
 )
 from .objects import custom_section
-from .signatures import CONVERSIONS, ZEROS, Register, registers
+from .signatures import CONVERSIONS, Register, registers
 
 CHECK = "__vcp_check_call"
 # A set of registers is a mask with these bits, followed by those for results. The C code has the

@@ -9,17 +9,10 @@ import itertools
 from typing import NamedTuple
 
 from . import binary
-from .linked import CALL, DROP, F32, F64, GET, I32, I64, V128, Module
+from .linked import CALL, DROP, GET, I32, I64, ZEROS, Module
 
 STUB = b"signature_mismatch:"
 CONVERSIONS = {(I32, I64): b"\xad", (I64, I32): b"\xa7"}
-ZEROS = {
-    I32: b"\x41\0",
-    I64: b"\x42\0",
-    F32: b"\x43" + bytes(4),
-    F64: b"\x44" + bytes(8),
-    V128: b"\xfd\x0c" + bytes(16),
-}
 
 
 class Register(NamedTuple):

@@ -5,7 +5,7 @@ import re
 
 from .. import say
 from ..linking import binary
-from ..linking.linked import CALL, CALL_INDIRECT, Module, find_instructions
+from ..linking.linked import CALL, CALL_INDIRECT, Module, find_operands
 from .flow import inverted, reachable
 
 UNLIMITED = 2**31 - 1
@@ -60,12 +60,8 @@ def _decide(module: Module, questions: set[int]) -> dict[int, int]:
 
 def _call_graph(module: Module) -> dict[int, set[int]]:
     """Returns each function's callees. The node ~TYPE stands for all pointers of that type."""
-
-    def operands(body: bytes, opcode: bytes) -> set[int]:
-        return {binary.Reader(body, at + 1).number() for at in find_instructions(body, opcode)}
-
     callees = {
-        function: operands(body, CALL) | {~kind for kind in operands(body, CALL_INDIRECT)}
+        function: {*find_operands(body, CALL), *(~it for it in find_operands(body, CALL_INDIRECT))}
         for function, body in module.bodies.items()
     }
     for function in module.table.values():

@@ -8,8 +8,8 @@ from collections import Counter
 from collections.abc import Callable
 from functools import lru_cache
 
-from ..linking.binary import Reader, vector
-from ..linking.linked import F32, F64, I32, I64, V128, Module, find_instructions
+from ..linking.binary import vector
+from ..linking.linked import ZEROS, Module, find_operands
 from .instructions import (
     BLOCK,
     BRANCH,
@@ -35,13 +35,6 @@ MAX_LOCALS = 1000  # The sandbox refuses a function with ten times as many.
 TRAP, THROW, RETHROW, GLOBAL_GET = 0x00, 0x08, 0x0A, 0x23
 CALL_INDIRECT, TAIL_CALL, TAIL_CALL_INDIRECT = 0x11, 0x12, 0x13
 OBSTACLES = {THROW, RETHROW, TRY_TABLE, TAIL_CALL, TAIL_CALL_INDIRECT}
-ZEROS = {
-    I32: b"\x41\0",
-    I64: b"\x42\0",
-    F32: b"\x43" + bytes(4),
-    F64: b"\x44" + bytes(8),
-    V128: b"\xfd\x0c" + bytes(16),
-}
 
 
 def is_worth_inlining(function: Function, calls: int, in_loop: bool) -> bool:
@@ -76,10 +69,10 @@ def copy_of(callee: Function, first_local: int) -> list[bytes]:
 
 def count_calls(module: Module) -> Counter[int]:
     return Counter(
-        Reader(body, position + 1).number()
+        callee
         for body in module.bodies.values()
         for opcode in (CALL, TAIL_CALL)
-        for position in find_instructions(body, bytes([opcode]))
+        for callee in find_operands(body, bytes([opcode]))
     )
 
 
