@@ -39,6 +39,17 @@ def fl(load):
 
 
 @pytest.fixture
+def seed_noise(monkeypatch):
+    """Returns a function that makes a seeded generator, which then also draws the noise."""
+    def seed(number):
+        draw = import_module("numpy").random.default_rng(number)
+        monkeypatch.setattr("ambient_vcp.fl.records.mechanism.discrete_gaussian",
+                            lambda sigma, count: draw.normal(0, sigma, count).astype(int))
+        return draw
+    return seed
+
+
+@pytest.fixture
 def mesh(server, names):
     with Mesh(server.url, server.token("submitter", names("owner"))) as opened:
         yield opened

@@ -4,7 +4,6 @@
 import re
 import sys
 
-import numpy
 import pytest
 import torch
 from opacus.accountants import RDPAccountant
@@ -113,11 +112,9 @@ def guides_data_and_example():
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_the_guides_advice_finds_a_rare_outcome_with_its_net(mesh, ledger, monkeypatch, seed):
+def test_the_guides_advice_finds_a_rare_outcome_with_its_net(mesh, ledger, seed_noise, seed):
     torch.manual_seed(seed)
-    draw = numpy.random.default_rng(seed)
-    monkeypatch.setattr(mechanism, "discrete_gaussian",
-                        lambda sigma, count: draw.normal(0, sigma, count).astype(int))
+    seed_noise(seed)
     (data, example), names = guides_data_and_example(), {"mesh": mesh, "ledger": ledger}
     exec(data.replace("> 0", "> 3.44"), names)
     exec(example.replace('"none")', '"none") * torch.where(labels == 1, 1, 0.08 / 0.92)'), names)

@@ -317,7 +317,7 @@ def test_a_split_refuses_bad_arguments(privacy):
 
 @pytest.mark.parametrize(("class_weights", "threshold", "helps"), [
     ((1, 0.92 / 0.08), 0.5, False), ((1, 1), 0.08, True), ((0.08 / 0.92, 1), 0.5, True)])
-def test_the_guides_advice_finds_a_rare_outcome(create, privacy, ledger, np, load, monkeypatch,
+def test_the_guides_advice_finds_a_rare_outcome(create, privacy, ledger, np, seed_noise,
                                                 class_weights, threshold, helps):
     def risk(weights, x):
         return 1 / (1 + np.exp(-x @ weights["w"] - weights["b"]))
@@ -326,9 +326,7 @@ def test_the_guides_advice_finds_a_rare_outcome(create, privacy, ledger, np, loa
         error = class_weights[int(label)] * (risk(weights, x) - label)
         return {"w": error * x, "b": error}
 
-    draw = np.random.default_rng(0)
-    monkeypatch.setattr(load("ambient_vcp.fl.records.mechanism"), "discrete_gaussian",
-                        lambda sigma, count: draw.normal(0, sigma, count).astype(int))  # seeded
+    draw = seed_noise(0)
     features = draw.normal(size=(4000, 8))
     severity = features[:, :2] @ [2, -1] + draw.normal(0, 1.5, 4000)
     ill = severity > np.quantile(severity, 0.92)

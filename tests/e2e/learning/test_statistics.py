@@ -240,10 +240,8 @@ def test_one_record_changes_one_count_whatever_it_does_to_the_column(fl, np, pd,
                 assert abs(counts(present, bins, by) - counts(without, bins, by)).sum() == 1
 
 
-def test_errors_match_the_scatter_of_noisy_figures(load, fl, np, monkeypatch):
-    draw = np.random.default_rng(5)
-    monkeypatch.setattr(load("ambient_vcp.fl.records.mechanism"), "discrete_gaussian",
-                        lambda sigma, count: draw.normal(0, sigma, count).astype(int))
+def test_errors_match_the_scatter_of_noisy_figures(load, fl, np, seed_noise):
+    draw = seed_noise(5)
     question = load("ambient_vcp.fl.statistics.question").Question(
         {"x": EDGES}, {}, {"epsilon": 1, "delta": 1e-5})
     policy, error = fl.Policy({"x": EDGES}), question.cell_error(1)

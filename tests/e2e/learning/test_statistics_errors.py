@@ -21,12 +21,8 @@ SHAPES = {
 
 
 @pytest.fixture
-def draw(load, np, monkeypatch):
-    """A seeded generator, which also draws the noise."""
-    seeded = np.random.default_rng(0)
-    monkeypatch.setattr(load("ambient_vcp.fl.records.mechanism"), "discrete_gaussian",
-                        lambda sigma, count: seeded.normal(0, sigma, count).astype(int))
-    return seeded
+def draw(load, seed_noise):
+    return seed_noise(0)
 
 
 @pytest.fixture

@@ -50,10 +50,14 @@ class Gradients:
 
     def prepare(self, weights: Arrays, survey: Survey) -> None:
         """Checks the user's code before a round is charged."""
+        is_first_round = survey.count is None
         if survey.count != self.count:
             survey.count, survey.template = self.count, self._survey()
             self._warn_of_hidden_state(weights)
         self._refuse_broken_code(weights, survey.template)
+        self._check_loss(survey.template, is_first_round)
+        if is_first_round:
+            self._warn_of_zeros(weights)
 
     def of_sample(self, weights: Arrays, sample: list[int]) -> Iterator[Array]:
         """Yields the gradients of those records in the sample that do not fail."""
@@ -104,7 +108,10 @@ class Gradients:
                 "voids their privacy; use the global generators of torch, numpy or random"
             )
 
-    def warn_of_zeros(self, weights: Arrays) -> None:
+    def _check_loss(self, template: Any, is_first_round: bool) -> None:
+        """For subclasses whose loss takes a batch, and so could couple records."""
+
+    def _warn_of_zeros(self, weights: Arrays) -> None:
         """Finds a coupled loss whose conditions, such as `days > 30`, no made-up record meets."""
         positions = range(0, self.count, 1 + self.count // RECORDS_TRIED_FOR_ZERO)
         gradients = self._each(lambda at: self._compute(weights, self._read(at)), positions, seed=0)

@@ -94,10 +94,7 @@ class Round:
         def compute() -> bytes:
             weights = read_only(self.start)
             with borrowed_generators():
-                is_first_round = self._survey.count is None
                 gradients.prepare(weights, self._survey)
-                if is_first_round:
-                    gradients.warn_of_zeros(weights)
             for _ in range(self.plan.cost.steps):
                 sample = poisson_sample(gradients.count, self.plan.cost.sampling_rate)
                 self._sampled += len(sample)

@@ -128,8 +128,8 @@ class Ledger:
         The question must not depend on the records.
         """
         asked = sha256(question)
-        self._read()  # A missing ledger must not get a new file.
-        with closing(Journal(self.folder / f"{sha256(job.encode()).hex()}.db")) as last:
+        path = self._existing_file().with_name(f"{sha256(job.encode()).hex()}.db")
+        with closing(Journal(path)) as last:
             answer, account = last.entries.get("answer", b""), self._read()
             checksum = sha256(asked + answer)
             if last.entries.get("checksum") in (checksum, checksum + account.fingerprint(job)):
@@ -163,6 +163,15 @@ class Ledger:
         # Notes have their own file, because release 0.4.0 would drop them from the account.
         return Journal(self.folder / f"{sha256(job.encode()).hex()}.clients.db", PATIENCE_SECONDS)
 
+    def _existing_file(self) -> Path:
+        path = self.folder / "ledger.db"
+        if not path.is_file():
+            raise MeshError(
+                f"there is no ledger in {self.folder}; if these records have never been used, make "
+                "one with privacy.Ledger.create(FOLDER, epsilon=..., delta=...)"
+            )
+        return path
+
     def _read(self) -> _Account:
         with self._open() as (_, account):
             return account
@@ -170,12 +179,7 @@ class Ledger:
     @contextmanager
     def _open(self) -> Iterator[tuple[Journal, _Account]]:
         """Reads the account, and keeps other processes out until the block ends."""
-        path = self.folder / "ledger.db"
-        if not path.is_file():
-            raise MeshError(
-                f"there is no ledger in {self.folder}; if these records have never been used, make "
-                "one with privacy.Ledger.create(FOLDER, epsilon=..., delta=...)"
-            )
+        path = self._existing_file()
         with closing(Journal(path, PATIENCE_SECONDS)) as journal:
             text = journal.entries.get("account")
             if not isinstance(text, bytes) or journal.entries.get("checksum") != sha256(text):

@@ -44,9 +44,10 @@ class TorchGradients(Gradients):
                 "unchanged part from privacy.split(ids), and one id for each record of the dataset"
             )
         self._weights = trial_weights(self._loss, weights)
-        is_first_round = survey.count is None
         super().prepare(weights, survey)
-        template = self._template or survey.template
+
+    def _check_loss(self, template: Any, is_first_round: bool) -> None:
+        template = self._template or template
         if template is not None and (recipe := self._recipe_for(template)):
             recipe.check(is_first_round)
         elif self.count:
