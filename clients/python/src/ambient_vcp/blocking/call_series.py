@@ -6,7 +6,7 @@ from __future__ import annotations
 import concurrent.futures
 from typing import Any
 
-from ..functions import Calls
+from ..functions.calls import Calls
 from ..functions.definition import Call
 from ..tasks.task_group import TaskGroup
 from .futures import Function, Task
@@ -19,7 +19,7 @@ class CallSeries:
         self._function = function
         self._unfinished: set[Any] = set()
         self._has_started = False
-        self.calls = Calls(function._function, {}, is_shared=True)
+        self.calls = Calls(function._remote, {}, is_shared=True)
         self.calls.group = group
 
     def prepare(self, argument: Any, called: list[Any], seed: int | None) -> tuple[Call, bytes]:
@@ -40,4 +40,4 @@ class CallSeries:
 
     def cancel(self) -> None:
         if tasks := [it._task for it in self._unfinished.copy()]:
-            self._function._loop.clean_up(lambda: self._function._function._work.cancel(tasks))
+            self._function._loop.clean_up(lambda: self.calls.remote.work.cancel(tasks))

@@ -14,7 +14,7 @@ from itertools import count, islice, repeat
 from typing import Any, ParamSpec, TypeVar
 
 from ..base.errors import CLOSED
-from ..functions import Calls
+from ..functions.calls import Calls
 from ..functions.printed import OUR_LINES, suggest_stdout
 from ..functions.seeds import CallSeeds, Seeds
 from ..many.items import name_item, shown
@@ -89,7 +89,7 @@ class Executor(concurrent.futures.Executor):
     def _seeds_for(self, fn: object) -> CallSeeds:
         """Returns no seeds for a decorated function that has one, because it keeps its options."""
         if isinstance(fn, Function):
-            if not self._seeds.are_per_call or fn._function._options.get("seed") is not None:
+            if not self._seeds.are_per_call or fn._remote.options.get("seed") is not None:
                 return repeat(None)
         return self._seeds.start_job()
 
@@ -129,7 +129,7 @@ class Executor(concurrent.futures.Executor):
                 self._unfinished.update(tasks)
                 self._submitting -= 1
                 self._changed.notify_all()
-            finish = functools.partial(self._finish, function._function._stdout is None)
+            finish = functools.partial(self._finish, function._remote.stdout is None)
             for task in tasks:
                 task._outcome = Outcome(self._unread)
                 # This is quick enough for the event loop, and needs no thread for callbacks.

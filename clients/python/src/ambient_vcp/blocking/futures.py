@@ -11,7 +11,8 @@ from collections.abc import Callable, Coroutine, Iterable, Iterator
 from contextlib import suppress
 from typing import Any, Generic, ParamSpec, TypeVar
 
-from ..functions import AsyncFunction, Calls
+from ..functions import AsyncFunction
+from ..functions.calls import Calls
 from ..functions.definition import Call
 from ..tasks.answers import TaskInfo
 from ..tasks.task_group import TaskGroup
@@ -168,7 +169,9 @@ class Function(Generic[P, T]):
     """
 
     def __init__(self, loop: Loop, function: AsyncFunction[P, T]) -> None:
-        functools.update_wrapper(self, function._function)  # It copies attributes, so it is first.
+        # This copies attributes, so it is first.
+        functools.update_wrapper(self, function._remote.function)
+        self._remote = function._remote
         self._loop = loop
         self._function = function
 
@@ -185,7 +188,7 @@ class Function(Generic[P, T]):
         return submit_one(self._loop, lambda: self._function.task(task_id, *args, **options))
 
     def _start_calls(self, group: TaskGroup) -> Calls:
-        calls = Calls(self._function, {}, is_shared=True)
+        calls = Calls(self._remote, {}, is_shared=True)
         calls.group = group
         self._loop.call(calls.start)
         return calls

@@ -19,8 +19,8 @@ from typing import Any
 from ..base.errors import ApiError, warn
 from ..blocking import Mesh
 from ..calls.decoding import expect
-from ..functions import is_reusable
 from ..functions.habits.random_generators import SentGenerators
+from ..functions.remote import is_reusable
 from ..functions.seeds import CallSeeds
 from ..tasks.answers import TaskFailed
 from ..tasks.arguments import SAME_NUMBERS

@@ -12,7 +12,7 @@ from ..base.errors import warn_of_difference
 from ..blocking import Mesh
 from ..blocking.unread import UnreadFailures
 from ..calls.decoding import expect
-from ..functions import Calls
+from ..functions.calls import Calls
 from ..functions.printed import OUR_LINES, escaped, show_text, split_output, suggest_stdout
 from ..functions.riders import batch
 from ..tasks.answers import Answer, TaskInfo
@@ -48,7 +48,7 @@ class Reports:
                 warnings.showwarning(warning, type(warning), f"task {task.id}", 0, line="")
         if text:
             print(escaped(text), end="", file=sys.stderr, flush=True)
-        stdout = calls._function._stdout
+        stdout = calls.remote.stdout
         show_text(split_output(Answer.read(task).bytes)[1], stdout)
         if text and stdout is None:
             suggest_stdout()

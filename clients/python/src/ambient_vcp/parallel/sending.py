@@ -14,11 +14,12 @@ from typing import Any
 from ..base.errors import ApiError, MeshError, warn_of_difference
 from ..blocking import Mesh, Task
 from ..blocking.call_series import CallSeries
-from ..functions import Calls, is_reusable
+from ..functions.calls import Calls
 from ..functions.definition import Call
 from ..functions.habits.random_generators import SentGenerators
 from ..functions.layer import Layer
 from ..functions.reducing import Extended
+from ..functions.remote import is_reusable
 from ..functions.riders import returned_errors
 from ..functions.riders.batch import run as run_batch
 from ..tasks.answers import TaskInfo
@@ -96,7 +97,7 @@ class BatchSender:
         """Fixes the function of all batches as it is now. If that fails, each gets the error."""
         try:
             series = self._new_series(_name_of(function))
-            self._snapshot = Snapshot(series.calls._definition, function, self._first, rows, waits)
+            self._snapshot = Snapshot(series.calls.definition, function, self._first, rows, waits)
             self._series[self._snapshot] = series
         except Exception as error:
             self._snapshot_error = error
@@ -184,7 +185,7 @@ class BatchSender:
     def _encode(
         self, series: CallSeries, batch: Batch, calls: Extended, generators: SentGenerators
     ) -> Prepared:
-        series.calls._definition._sent_generators = generators
+        series.calls.definition._sent_generators = generators
         called = [it for it, _, _ in self._first + batch.items]
         call, content = series.prepare(calls, called, batch.seed)
         return Prepared(batch, series, call, content, self._lacks_joblib)
@@ -206,11 +207,11 @@ class BatchSender:
         run = functools.partial(run_batch)
         vars(run)["__name__"] = name
         function = self._remote(run)
-        inner = function._function
-        inner._terms = dataclasses.replace(inner._terms, stores_large_values=True)
+        remote = function._remote
+        remote.terms = dataclasses.replace(remote.terms, stores_large_values=True)
         series = CallSeries(function, self._group)
         series.calls.are_batches = True
-        sent = series.calls._definition._context.returnable
+        sent = series.calls.definition._context.returnable
         sent[returned_errors.TAG] = lambda described: recreate_value(described, [*sent.values()])
         return series
 
