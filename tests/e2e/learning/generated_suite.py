@@ -73,6 +73,8 @@ NEED_SIZE = {
     "divided": lambda s, y: entropy(s, y) / len(y),
     "partly divided": lambda s, y: entropy(s, y) + 9 * (s**2).sum(1) / s.size(0),
     "divided one_hot": lambda s, y: focal(s, F.one_hot(y)) / y.numel(),
+    "divided soft labels": lambda s, y: NEED_CLASSES["soft labels"](s, y) / len(y),
+    "divided last recall": lambda s, y: NEED_CLASSES["last recall"](s, y) / len(y),
 }
 CRITERIA = ORDINARY | NEED_CLASSES | NEED_SIZE
 
@@ -157,6 +159,8 @@ def loss_from(criterion: Function) -> Function:
 @pytest.mark.parametrize(("criterion", "at_once", "told"), [
     (CRITERIA["one_hot"], 64, "made-up records are added.*num_classes"),
     (CRITERIA["recall"], 64, "made-up records are added.*num_classes"),
+    (CRITERIA["soft labels"], 64, "made-up records are added.*num_classes"),
+    (lambda s, y: entropy(s, y) * y * (y == 0).sum() / y.sum(), 64, "not finite.*pos_weight"),
     (CRITERIA["one_hot"], 1, "trained wrongly.*num_classes"),
     (CRITERIA["eye"], 1, "trained wrongly.*num_classes"),
     (CRITERIA["recall"], 1, "trained wrongly.*num_classes"),
@@ -178,6 +182,17 @@ def test_companions_do_not_excuse_weights_from_the_batch(step: Function) -> None
     loss = loss_from(lambda s, y: focal(s, F.one_hot(y) / F.one_hot(y).sum(0).clamp(min=1)))
     with pytest.raises(ValueError, match="depends on other records"):
         step(nn.Linear(4, 2), loss, labelled(2))
+
+
+def test_soft_labels_may_have_many_classes(step: Function) -> None:
+    net, loss, records = nn.Linear(4, 20), loss_from(CRITERIA["soft labels"]), labelled(20, 20)
+    with pytest.warns(MeshWarning, match="made-up records are added"):
+        assert step(net, loss, records) == by_pytorch(net, loss, records)
+
+
+def test_a_loss_with_several_values_for_a_record_is_told_what_to_do(step: Function) -> None:
+    with pytest.raises(ValueError, match="add them up"):
+        step(nn.Linear(4, 3), loss_from(lambda s, y: s**2), labelled(3))
 
 
 def test_two_labels_with_many_classes_get_their_widths(step: Function) -> None:

@@ -101,6 +101,8 @@ def _warn_of_poor_ids(keys: list[str]) -> None:
             f"{repeats} of {len(keys)} records repeat an id. The noise hides one record, so a "
             "patient with several has a multiple of the epsilon; merge them into one record"
         )
+    if any(" object at 0x" in key for key in patients):
+        warn("the ids are objects, whose parts change from run to run; pass texts or numbers")
     # Rows may have been shuffled or filtered since they were numbered.
     if len(patients) > 1 and patients <= set(map(str, range(3 * len(patients)))):
         warn(

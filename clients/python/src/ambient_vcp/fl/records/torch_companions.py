@@ -66,7 +66,9 @@ class Label:
         ]
 
     def mixture(self, count: int) -> list[Any]:
-        """Returns records of the first `count` classes."""
+        """Returns records of the first `count` classes, or of only their ends if they are many."""
+        if count > MOST_CLASSES:
+            return self.records([0, count - 1])
         return self.records(each % count for each in range(max(count, LEAST_RECORDS)))
 
 
@@ -105,6 +107,7 @@ class CompanionSearch:
         """Returns the groups of companions to try, which include those already `present`."""
         groups = []
         counts = [count for count in reversed(self._counts) if count <= MOST_CLASSES]
+        counts += self._counts[len(counts) :]
         for guesses in self._guesses:
             for label, count in product(guesses, counts):
                 group = present + label.mixture(count)
@@ -116,19 +119,37 @@ class CompanionSearch:
                     break
         return groups
 
+    def thinned(self, group: list[Any], most: int, kept: int) -> list[Any]:
+        """Drops needless records after the first `kept`, until only `most` are left."""
+        widths = self._run(group).guessed_classes
+        for place in reversed(range(kept, len(group))):
+            if len(group) > max(most, 2):
+                rest = group[:place] + group[place + 1 :]
+                if (run := self._run(rest)).works and run.guessed_classes == widths:
+                    group = rest
+        return group
+
+    def is_mended_by(self, group: list[Any]) -> bool:
+        """Says whether some of the group's records fail alone, and so get its company, while the
+        others find the right number of classes by themselves."""
+        widths = self._run(group).guessed_classes
+        runs = (self._run([record] * 2) for record in group)
+        others = [run for run in runs if run.losses is not None]
+        return len(others) < len(group) and all(run.guessed_classes == widths for run in others)
+
     def guesses_classes(self) -> bool:
         """Says whether the loss calls `one_hot` without `num_classes`."""
         return any(self._alone(label, 1).guessed_classes for label in self._labels())
 
-    def fails_alone(self) -> bool:
-        """Says whether a record fails on its own, although it works in a batch."""
+    def failure_alone(self) -> Run | None:
+        """Finds a record that fails or is not finite on its own, although it works in a batch."""
         for label, count in product(self._labels(), self._counts[:2]):
             if self._run(batch := label.mixture(count)).works:
                 runs = (self._run([record] * 2) for record in batch[:count])
-                if any(run.losses is None and not run.is_empty for run in runs):
-                    if not self._is_length(label):
-                        return True
-        return False
+                failure = next((run for run in runs if not run.works and not run.is_empty), None)
+                if failure and not self._is_length(label):
+                    return failure
+        return None
 
     def differs_alone(self) -> bool:
         """Says whether two classes train differently together, as with `labels - labels.min()`."""
@@ -155,8 +176,10 @@ class CompanionSearch:
 
     def may_use_batch_size(self, present: list[Any]) -> bool:
         """Says whether a loss changes with the number of its record's copies."""
-        for label in self._guesses[0]:
-            two, three = (self._run(label.records([0]) * each + present) for each in (2, 3))
+        # It may be that only the highest class works alone.
+        highest = [count - 1 for count in self._counts if count > 2]
+        for which, label in product([0, *highest], self._guesses[0]):
+            two, three = (self._run(label.records([which]) * each + present) for each in (2, 3))
             if two.losses is not None and three.losses is not None and abs(two.losses[0]) > 0:
                 return gap_between(two.losses[:1], three.losses[:1]) > ROUNDING
         return False

@@ -71,6 +71,7 @@ class RecordLoss:
             raise ValueError(
                 f"loss must return one value for each record, but has the shape {shape} for "
                 f'{records} records: use reduction="none", and give outputs and labels one shape'
+                + (". If a record has several values, add them up" if len(shape) > 1 else "")
             )
         return losses.reshape(records)
 

@@ -95,8 +95,9 @@ class Recipe:
     def _choose_size(self, trial: Trial) -> None:
         if not self._may_use_batch_size(self._company.records):
             return
-        # A loss that shows no coupling keeps the results that it had in release 0.5.0.
-        if not self._company.records and not trial.couples_records():
+        # A loss that shows no coupling keeps the results that it had in release 0.5.0, unless
+        # some classes need companions: all classes must be divided by the same size.
+        if not (self._company.records or trial.couples_records() or self._fallbacks_mend()):
             return
         if not self._company.records and (factor := trial.factor_at(self._batch_size)):
             self._factor = factor
@@ -144,10 +145,16 @@ class Recipe:
                 if self._loss.is_batched and self._search.differs_alone():
                     return unmended
             if self._search.guesses_classes():
-                return unmended
+                return mended if self._fallbacks_mend() else unmended
             if not self._loss.is_batched and self._search.for_every_record():
                 return unmended
-            if self._search.fails_alone():
+            if failure := self._search.failure_alone():
+                if failure.losses is not None:
+                    return (
+                        "the loss is not finite in a batch of one class, so whole classes may be "
+                        "left out. Take class weights such as pos_weight from public figures, and "
+                        "not from the batch"
+                    )
                 return mended if self._fallbacks else unmended
         if trial.records:
             return None
@@ -184,6 +191,9 @@ class Recipe:
         with numpy.errstate(all="ignore"):  # A record's extreme values must not raise an error.
             return gradient * self._factor
 
+    def _fallbacks_mend(self) -> bool:
+        return any(self._search.is_mended_by(each.records) for each in self._fallbacks[:1])
+
     @cached_property
     def _fallbacks(self) -> list[Company]:
         """Only a record that has failed gets these companions, so it does not matter to the others
@@ -191,5 +201,12 @@ class Recipe:
         if self._loss.is_batched:
             with borrowed_generators(), suppress(Exception):
                 groups = self._search.for_failing_records(self._company.records)
-                return [Company(group, self._may_use_batch_size(group)) for group in groups]
+                return list(map(self._company_of, groups))
         return []
+
+    def _company_of(self, group: list[Any]) -> Company:
+        if not self._may_use_batch_size(group):
+            return Company(group)
+        # A batch above its nominal size would give the failing classes less weight than the others.
+        room, kept = self._batch_size - 2, len(self._company.records)
+        return Company(self._search.thinned(group, room, kept), fills_batch=True)
