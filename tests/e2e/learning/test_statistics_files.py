@@ -70,6 +70,11 @@ def test_blank_lines_spaces_and_separate_accents_do_not_matter(path, read):
     assert read() == [(1, "Köln"), (2, "a,b")]
 
 
+def test_spaces_may_follow_a_quoted_cell_but_text_may_not(path, read):
+    path.write_text('"age" , "town"\n"1"  , "a,b" \n"2" 3,None\n"4" ,"None')
+    assert read() == [(1, "a,b"), (None, None), (None, None)]
+
+
 def test_a_huge_line_does_not_fill_the_memory(path, read):
     path.write_bytes(b"age,town\n" + b" " * 40_000_000 + b"1,None\n2,None")
     tracemalloc.start()
@@ -93,6 +98,11 @@ def test_a_huge_line_does_not_fill_the_memory(path, read):
     (b"age\n1\n", {"encoding": "utf-16"}, "encoding='utf-8'"),
     (b'age\n"1' + b"\n1" * 20, {}, "line 2: a cell has a stray quote"),
     (b"age\n1,2" + b"\n1" * 20, {}, "line 2: the number of cells is not 1"),
+    (b"age\n1," + b"\n1" * 20, {}, "the line ends with a separator"),
+    (b"age,\n1" + b"\n1," * 20, {}, "the header ends with a separator"),
+    (b"age,id" + b"\n1,2" * 20 + b"\n,\n,\n", {}, "bare separators, which add 2"),
+    (b'"weight\r\n(kg)",age\r\n1,2', {}, "the header must be a single line"),
+    (b'age,"weight\n(kg)"\n1,2', {}, "the header must be a single line"),
 ])
 def test_the_check_names_the_problem_of_a_file(fl, path, content, format, expected):
     path.write_bytes(content)

@@ -48,14 +48,26 @@ def _check_file(file: CsvFile, columns: Mapping[str, Bins]) -> Iterator[str]:
     if changes := sorted(vars(likely).items() - vars(given).items()):
         arguments = ", ".join(f"{name}={value!r}" for name, value in changes)
         yield f"{file.path} seems to need {arguments}"
+    if _starts_with_open_quote(file):
+        yield f"{file.path}, line 1: a quote is not closed; the header must be a single line"
+        return
     if titles:
         yield f"the header of {file.path} seems to be line {titles + 1}; remove the lines above it"
         return
     yield from file.faults(columns)
+    if empty := file.empty_rows_at_end():
+        yield f"{file.path} ends with rows of bare separators, which add {empty} to its records"
     table = file.table(columns)
     for name, bins in columns.items():
-        texts = file.texts(name) if name in file.header else None
+        texts = file.texts(normalised(name)) if normalised(name) in file.header else None
         yield from _check_column(table, name, bins, texts)
+
+
+def _starts_with_open_quote(file: CsvFile) -> bool:
+    """Finds a heading that was wrapped in a spreadsheet. Its quote swallows a further separator."""
+    line, encoding = next(lines_of(file.path, file.format.encoding))
+    text, separator = line.decode(encoding, "replace").strip(), file.format.separator
+    return '"' in text and names_in(f"{text}{separator}end", separator)[-1] != "end"
 
 
 def _likely_encoding(file: CsvFile) -> str:

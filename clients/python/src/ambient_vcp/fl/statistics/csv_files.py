@@ -15,7 +15,7 @@ import sys
 import unicodedata
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from itertools import chain
+from itertools import chain, takewhile
 from pathlib import Path
 
 from ..advice import some_of
@@ -102,6 +102,12 @@ class CsvFile:
             for fault, numbers in self._bad_lines.items()
         ]
 
+    def empty_rows_at_end(self) -> int:
+        """Counts the lines of bare separators that a spreadsheet can leave below its table."""
+        empty = [""] * len(self.header)
+        rows = takewhile(lambda row: row == empty, reversed(self._rows))
+        return len([*rows]) if len(self.header) > 1 else 0
+
     def _add(self, line: bytes, encoding: str) -> None:
         if not self.header:
             # The header is never a bad line, since the first record would then take its place.
@@ -109,7 +115,11 @@ class CsvFile:
             self.header = names if any(names) else []
         elif cells := self._cells_of(line, encoding):
             if len(cells) != len(self.header):
-                raise ValueError(f"the number of cells is not {len(self.header)}, as in the header")
+                fault = f"the number of cells is not {len(self.header)}, as in the header"
+                if not max(cells, self.header, key=len)[-1]:
+                    longer = "line" if len(cells) > len(self.header) else "header"
+                    fault += f"; the {longer} ends with a separator"
+                raise ValueError(fault)
             self._rows.append([sys.intern(normalised(cell)) for cell in cells])
 
     def _cells_of(self, line: bytes, encoding: str) -> list[str]:
@@ -117,7 +127,12 @@ class CsvFile:
             raise ValueError(f"the line has more than {LONGEST_LINE} bytes")
         try:
             text = line.decode(encoding).strip(" \r\x1a")  # DOS ends a file with Ctrl-Z.
-            return _split(text, self.format.separator, is_strict=True)
+            separator = self.format.separator
+            if '" ' not in text:
+                return _split(text, separator, is_strict=True)
+            # The strict reader refuses spaces after a closing quote, so it checks a copy without.
+            _split(re.sub(f'" +(?={re.escape(separator)})', '"', text), separator, is_strict=True)
+            return _split(text, separator, is_strict=False)
         except UnicodeError:
             raise ValueError(f"the text is not {encoding}") from None
         except csv.Error:
