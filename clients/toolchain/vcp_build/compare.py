@@ -2,6 +2,7 @@
 """`vcp-build compare`: runs a native program and its module, and compares what they produce."""
 
 import argparse
+import fcntl
 import itertools
 import os
 import re
@@ -9,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import termios
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -88,9 +90,28 @@ def copy_inputs(paths: list[Path], folder: Path) -> None:
             shutil.copyfile(path, folder / path)
 
 
+def make_output_folders(arguments: list[str], folder: Path) -> None:
+    """Provides the folder for an argument such as results/new.txt, if the user has it."""
+    for word in sandbox.possible_paths(arguments):
+        parent = Path(word).parent
+        is_inside = not parent.is_absolute() and ".." not in parent.parts
+        if is_inside and os.path.isdir(parent) and not (folder / parent).exists():
+            (folder / parent).mkdir(parents=True)
+            (folder / parent / ".keep").touch()  # Only files reach the sandbox.
+
+
+def has_unread_input() -> bool:
+    """Looks without reading, because the input may belong to a shell's loop."""
+    try:
+        return not os.isatty(0) and any(fcntl.ioctl(0, termios.FIONREAD, bytes(4)))
+    except OSError:
+        return False
+
+
 def run_both(options: argparse.Namespace, native: Path, scratch: Path) -> tuple[Run, Run]:
     folder, out = scratch / "native", scratch / "out"
     copy_inputs([*options.file, *sandbox.named_paths(options.arguments)], folder)
+    make_output_folders(options.arguments, folder)
     inputs = sandbox.read_tree(folder)
 
     def run(
@@ -200,4 +221,8 @@ def main(words: list[str]) -> int:
     if native.code != 0 and differences["exit code"]:
         end = native.log[-1000:].decode(errors="replace")
         say(f"the native program, which has only the variables of --env, ended with:\n{end}")
+    if not options.input and has_unread_input():
+        say("warning: the programs did not get this standard input; give it with --input FILE")
+    if not any(one.output or one.files or (options.stderr and one.log) for one in (native, boxed)):
+        say("warning: neither program wrote output or a file, so only exit codes were compared")
     return int(any(differences.values()))

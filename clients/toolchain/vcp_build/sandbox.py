@@ -23,16 +23,20 @@ def command(module: Path, out: Path, options: list[str], arguments: list[str]) -
     return [find_vcp(), "run", str(module), "--input=-", *room, *options, "--", *arguments]
 
 
-def named_paths(arguments: list[str]) -> list[Path]:
-    """Returns the files and folders that appear as PATH, --option=PATH or -xPATH."""
-    words = (
+def possible_paths(arguments: list[str]) -> list[str]:
+    """Returns the words that appear as PATH, --option=PATH or -xPATH."""
+    return [
         word
         for one in arguments
         for word in (one, one.partition("=")[2], one[2:] * one.startswith("-"))
-    )
+    ]
+
+
+def named_paths(arguments: list[str]) -> list[Path]:
+    """Returns the existing files and folders that the arguments name."""
     return [
         Path(word)
-        for word in words
+        for word in possible_paths(arguments)
         if word.strip("./")
         and not word.startswith("/dev/")
         and (os.path.isfile(word) or os.path.isdir(word))

@@ -170,6 +170,26 @@ def test_compare_finds_each_kind_of_difference() -> None:
     assert "a native program first" in run(VCP_BUILD, "compare", "module", "native").stderr
 
 
+def test_compare_does_not_pass_quietly_when_the_programs_did_no_work() -> None:
+    source = """
+        #include <stdio.h>
+        int main(int count, char** words) { return !fopen(words[1], "w"); }"""
+    build_both(written("a.c", source))
+    Path("results").mkdir()
+    assert "file results/new: same" in compare("--", "results/new")
+
+    def warnings(script: str) -> str:
+        ran = run("sh", "-c", script, "sh", VCP_BUILD, "compare", "native", "module")
+        assert ran.returncode == 0, ran.stderr
+        return str(ran.stderr)
+
+    assert "only exit codes were compared" in warnings('"$@" -- missing/new')
+    assert "give it with --input" in warnings('"$@" -- new < a.c')
+    assert "give it with --input" in warnings('echo data | "$@" -- new')
+    assert not warnings('true | "$@" -- new')
+    assert not warnings('"$@" --input a.c -- new < a.c')
+
+
 def build_project(*steps: str, tool: Path = VCP_BUILD) -> str:
     """Builds and runs the tiny project, and returns the build's standard error."""
     shutil.copytree(HERE / "project", ".", dirs_exist_ok=True)
