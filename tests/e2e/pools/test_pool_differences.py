@@ -204,6 +204,7 @@ def test_classes_travel_after_a_local_run(server: Any, real_node: Any, tmp_path:
 
 def test_options_of_other_workers_are_accepted_or_named(mesh: Mesh) -> None:
     assert mesh.executor(mp_context=object(), max_tasks_per_child=1).submit(int).result() == 0
+    assert mesh.executor(initializer=None, initargs=()).submit(int).result() == 0
     with pytest.raises(TypeError, match=r"initializer= .* use ambient_vcp\.Pool"):
         mesh.executor(initializer=draw, initargs=[1]).submit(int)
     with pytest.raises(TypeError, match=r"seed_per_call= .* mesh\.executor"):
@@ -365,6 +366,16 @@ def test_the_real_stdout_stays_out_of_the_result(run: Any, options: Any, capsys:
     for function in (restore, write_digit, write_line):
         assert run(function, [3], **options) == [9]
     assert capsys.readouterr().out == ("333\n" if "stdout" in options else "")
+
+
+def test_stdout_separates_digits_that_no_name_gives_away(run: Any, capsys: Any) -> None:
+    def write(n: int) -> int:
+        with open(1, "w", closefd=False) as stream:
+            stream.write("7")
+        return n
+
+    assert run(write, [5], stdout=True) == [5]
+    assert capsys.readouterr().out == "7"
 
 
 def test_a_second_run_stays_outside_the_set(mesh: Mesh) -> None:

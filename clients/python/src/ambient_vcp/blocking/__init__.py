@@ -243,6 +243,8 @@ class Mesh(_Blocking[AsyncMesh]):
         refuse_repair(options)
         for name in ("mp_context", "max_tasks_per_child"):  # Every call has a new worker.
             options.pop(name, None)
+        if options.get("initializer") is None:  # Wrappers pass on the defaults of both options.
+            options.pop("initargs", None)
         seeds = Seeds(options)
         if options.get("files") is not None:
             options["files"] = repeatable(options["files"])
