@@ -84,6 +84,9 @@ Result<Exit> execute_tool(ExecArguments& arguments, const ConnectionSettings& se
   if (arguments.install) {
     std::vector<std::string> modules = call.task.argv;
     modules.push_back(call.task.module);
+    for (const std::string& module : modules) {
+      if (module.starts_with('-')) return usage_error(module + ": flags go before the modules");
+    }
     return to_exit(exec::install_tools(*arguments.install, modules, settings, flags));
   }
   if (arguments.dry_run) return list_files_to_send(call);

@@ -22,6 +22,7 @@
 #include "tasks/task_log.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/task_spec.hpp"
@@ -68,6 +69,8 @@ class Execution {
         has_journal_(std::ranges::count(module_.exports, kJournalExport) > 0) {}
 
   Result<Exit> run() {
+    if (has_journal_ && !call_.packages.empty())
+      return fail(Code::invalid, "--package is for Python, and this program is from vcp-build");
     warn_of_missing_journal();
     if (call_.accept.empty()) VCP_TRY(take_early_input());
     VCP_TRY_ASSIGN(Attempt attempt, make_attempt());
@@ -149,7 +152,9 @@ class Execution {
   Result<> check_origin(const Attempt& attempt) {
     const auto& [snapshot, task, result] = attempt;
     const std::string route = "/tasks/" + client::percent_encode(task.task_id);
-    VCP_TRY_ASSIGN(const auto origin, fetch<TaskOrigin>(session_, route));
+    VCP_TRY_ASSIGN(auto origin, fetch<TaskOrigin>(session_, route));
+    // The loader of packages comes before the user's arguments.
+    if (!call_.packages.empty() && !origin.argv.empty()) origin.argv.erase(origin.argv.begin());
     if (origin.module_id != module_.module_id || origin.argv != call_.task.argv)
       return about(task, {Code::conflict, "it ran another module, or had other arguments"});
     // A fingerprint is exact, whereas this relies on the clocks of two machines.
@@ -208,11 +213,25 @@ class Execution {
     return fail(Code::conflict, "task " + task.task_id + ' ' + outcome_of(task) + advice);
   }
 
+  /// With --package or --scratch-mb, a module without a journal can write outside /out. If that
+  /// counted as a success, a workflow would go on with the old file.
+  [[nodiscard]] Result<> check_nothing_was_discarded(const TaskInfo& task) const {
+    if (has_journal_ || !call_.accept.empty()) return {};
+    const std::string line = last_log_line(task);
+    const auto warning = discarded_result_warning(line);
+    if (!warning) return {};
+    // The warning's own advice is meant for vcp submit.
+    const std::string loss(warning->substr(0, warning->rfind(';')));
+    return fail(Code::conflict, loss + ", so nothing was delivered. Let the program write " +
+                                    "/out/NAME, or take the rest with --accept " + task.task_id);
+  }
+
   Result<Exit> deliver(Attempt& attempt) {
     auto& [snapshot, task, result] = attempt;
     ::alarm(0);  // The wait is over, and --timeout must not cut the delivery short.
     if (result.journal.wants_input)
       return about(task, {Code::malformed, "it stopped for lack of input"});
+    VCP_TRY(check_nothing_was_discarded(task));
     const std::vector<std::string> dropped = drop_temporary_files(snapshot.rules, result);
     if (!approve(call_, snapshot, result, task.task_id)) return kNotDelivered;
     // Files come first, so that a reader who closes the pipe early cannot lose them.

@@ -46,7 +46,6 @@ std::string connection_flags(const ConnectionSettings& settings,
 
 Result<std::string> module_word(const std::string& module) {
   if (FileStamp::of(module).value_or(FileStamp()).is_file()) return absolute_word(module);
-  if (module.starts_with('-')) return fail(Code::invalid, module + ": flags go before the modules");
   if (module.empty() || tool_name(module) != module)
     return fail(Code::not_found, "there is no file '" + module + "'");
   return shell_word(module);

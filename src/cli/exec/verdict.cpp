@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "verdict.hpp"
 
+#include <algorithm>
 #include <iostream>
 #include <ranges>
 
@@ -49,6 +50,10 @@ bool approve(const Call& call, const Snapshot& snapshot, const TaskResult& resul
 
   print_sentences("vcp: ", guess.faults);
   print_sentences("vcp: ", objections);
+  for (const std::string_view flag : {"--file", "--reads", "--writes"}) {
+    if (std::ranges::count(call.task.argv, flag) > 0)
+      std::cerr << "vcp: " << flag << " went to the program; flags of vcp go before the module\n";
+  }
   std::string advice;
   if (!guess.faults.empty()) {
     advice =

@@ -254,6 +254,13 @@ def test_an_installed_tool_keeps_its_flags_and_server(shell: Shell, tmp_path: Pa
     assert "did not write it" in shell.refusal(f"echo native > ../bin/tool; {install}")
 
 
+def test_misplaced_flags_are_named(shell: Shell) -> None:
+    forge(shell, "a.log")
+    assert "--writes went to the program" in shell.refusal(f"{TOOL} --writes '*.log'")
+    assert "flags go before" in shell.run("vcp exec --install bin ../tool.wat --env A", 2)[1]
+    assert "is for Python" in shell.refusal("vcp exec --package six ../tool.wat")
+
+
 def test_another_module_delivers_what_it_writes_to_out(shell: Shell) -> None:
     forge(shell, "a", journal=None, code=2)
     assert "--writes a" in shell.refusal(TOOL)

@@ -15,6 +15,7 @@ from ambient_vcp.functions.habits.file_reports import FileReports
 from ambient_vcp.functions.riders.watch import REPORT
 from harness.calls.modules import users_folder
 from harness.tools.interpreters import python_interpreter
+from harness.tools.shell import Shell
 from harness.tools.wheels import make_wheel, use_only_wheels_in
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
@@ -307,3 +308,15 @@ def test_vcp_warns_if_no_file_is_kept(vcp, real_node, tmp_path, monkeypatch):
     ran = vcp("submit", python_interpreter(), "--package", make_wheel(tmp_path, "any"), "--", "-c",
               "open('a.txt', 'w')")
     assert ran.returncode == 0 and b"a.txt will be discarded" in ran.stderr
+
+
+def test_exec_fails_if_a_scripts_result_is_discarded(server, real_node, tmp_path, monkeypatch):
+    use_only_wheels_in(tmp_path, tmp_path / "cache", monkeypatch)
+    shell = Shell(server, tmp_path)
+    (shell.folder / "s.py").write_text("import sys; print(open(sys.argv[1], 'w').write('new'))")
+    call = f"--package {make_wheel(tmp_path, 'any')} {python_interpreter()} s.py"
+    errors = shell.refusal(f"vcp exec {call} a.txt")
+    assert "a.txt will be discarded, so nothing was delivered" in errors
+    assert shell.run(f"vcp exec --accept {errors.split()[-1]} {call} a.txt")[0] == "3\n"
+    shell.run(f"vcp exec {call} /out/a.txt")
+    assert shell.files()["a.txt"] == b"new"
