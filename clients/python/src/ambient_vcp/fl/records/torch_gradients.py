@@ -20,7 +20,7 @@ from .gradients import Arrays, Gradients, Survey, shuffled
 from .torch_datasets import Table, declared_template, has_foreign_subset
 from .torch_loss import RecordLoss
 from .torch_recipes import Recipe, Sizes
-from .torch_trials import trial_weights
+from .torch_trials import Trials
 
 
 class TorchGradients(Gradients):
@@ -43,7 +43,7 @@ class TorchGradients(Gradients):
                 "trained on, and the noise does not cover that. Use Subset(dataset, part) with an "
                 "unchanged part from privacy.split(ids), and one id for each record of the dataset"
             )
-        self._weights = trial_weights(self._loss, weights)
+        self._trials = Trials(self._loss, weights)
         super().prepare(weights, survey)
 
     def _check_loss(self, template: Any, is_first_round: bool) -> None:
@@ -77,8 +77,7 @@ class TorchGradients(Gradients):
     def _recipe_for(self, record: Any) -> Recipe | None:
         try:
             if (form := form_of(record)) not in self._recipes:
-                template = blank(record)
-                self._recipes[form] = Recipe(self._loss, self._weights, template, self._sizes)
+                self._recipes[form] = Recipe(self._trials, blank(record), self._sizes)
             return self._recipes[form]
         except Exception:  # A record can be any object.
             return None

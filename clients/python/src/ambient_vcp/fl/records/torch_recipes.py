@@ -22,9 +22,8 @@ from . import torch_vmap
 from .gradients import Arrays
 from .randomness import borrowed_generators, reseed
 from .torch_companions import CompanionSearch
-from .torch_loss import RecordLoss
 from .torch_shortcuts import gains_from_sharing, probes_for
-from .torch_trials import Trial
+from .torch_trials import Trial, Trials
 
 # With fewer records or more values at a time, vmap is slower than a loop.
 LEAST_WIDTH, MOST_VALUES = 4, 1 << 21
@@ -60,12 +59,12 @@ class Company:
 
 
 class Recipe:
-    """Computes gradients for the form of `template`. Its trials run with the `weights`."""
+    """Computes gradients for the form of `template`."""
 
-    def __init__(self, loss: RecordLoss, weights: Arrays, template: Any, sizes: Sizes) -> None:
+    def __init__(self, trials: Trials, template: Any, sizes: Sizes) -> None:
+        loss, weights = trials.loss, trials.weights
         self._loss, self._batch_size = loss, sizes.nominal
-        # A trial is not kept, because its records would take much memory if there are many forms.
-        self._new_trial = partial(Trial, loss, weights, template)
+        self._trial = partial(trials.of, template)
         self._search = CompanionSearch(loss, weights, template)
         self.width = 0  # the number of records in a call of vmap, or 0 if vmap is not used
         self._takes_shortcuts = False
@@ -73,7 +72,7 @@ class Recipe:
         self._factor = 1.0  # If the size of the batch only scales the loss, this stands in for it.
         if loss.is_batched:
             with borrowed_generators(), suppress(Exception):  # A record can be any object.
-                trial = self._new_trial()
+                trial = self._trial()
                 if values := self._try_vmap(trial):
                     self.width = sizes.width(values)
                 else:  # A loss that takes a shape from its labels never works under vmap.
@@ -105,12 +104,12 @@ class Recipe:
             self.width, self._company.fills_batch = 0, True
 
     def _may_use_batch_size(self, companions: list[Any]) -> bool:
-        with self._new_trial().in_eval_mode(torch.nn.Module):
+        with self._trial().in_eval_mode(torch.nn.Module):
             return self._search.may_use_batch_size(companions)
 
     def check(self, is_first_round: bool) -> None:
         """Refuses a loss that couples records, and warns if it may not train as it was meant."""
-        trial = self._new_trial()
+        trial = self._trial()
         if not self._company.records and trial.couples_records():
             if trial.couples_records(ignores_size=True) or self._search.uses_proportions([]):
                 raise ValueError(

@@ -30,26 +30,37 @@ HALF_PRECISION = 0.05  # Rounding to 16 bits changes a gradient by a smaller sha
 DROPOUT = torch.nn.modules.dropout._DropoutNd
 
 
-def trial_weights(loss: RecordLoss, weights: Arrays) -> Arrays:
-    """Moves the weights a little, because zeros would hide how a loss uses its inputs."""
-    draw = numpy.random.default_rng(0)
-    return dict(weights) | {
-        name: weights[name] + draw.normal(0, 0.01, weights[name].shape) for name in loss.trained
-    }
+class Trials:
+    """Makes the trials of a round. It keeps only the last, because their records would take much
+    memory if there are many forms."""
+
+    def __init__(self, loss: RecordLoss, weights: Arrays) -> None:
+        self.loss = loss
+        # The weights move a little, because zeros would hide how a loss uses its inputs.
+        draw = numpy.random.default_rng(0)
+        self.weights = dict(weights) | {
+            name: weights[name] + draw.normal(0, 0.01, weights[name].shape) for name in loss.trained
+        }
+        self._last: Trial | None = None
+
+    def of(self, template: Any) -> Trial:
+        if self._last is None or self._last.template is not template:
+            self._last = Trial(self.loss, self.weights, template)
+        return self._last
 
 
 class Trial:
     """Tries a loss on records of the form of `template`."""
 
     def __init__(self, loss: RecordLoss, weights: Arrays, template: Any) -> None:
-        self._loss, self._weights, self._template = loss, weights, template
+        self._loss, self._weights, self.template = loss, weights, template
 
     @cached_property
     def records(self) -> list[Any]:
         """Finds made-up records that the loss accepts."""
         by_flaws: defaultdict[tuple[bool, bool], list[Any]] = defaultdict(list)
         reseed(0)
-        for record in made_up(self._template):
+        for record in made_up(self.template):
             with suppress(Exception), TensorWatch() as watch:
                 is_finite = numpy.isfinite(self._alone(record)).all()
                 # A record that is trimmed to a length of zero shows nothing of the loss.

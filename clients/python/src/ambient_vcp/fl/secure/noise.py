@@ -36,14 +36,14 @@ def discrete_gaussian(sigma: int, count: int) -> Array:
         # Accept with probability exp(-(|y| - σ)²/2σ²), in two factors that fit in 64 bits.
         q, r = numpy.divmod(numpy.abs(numpy.abs(y) - sigma), sigma)
         accepted = _flip_exp(q * (q * sigma + 2 * r), 2 * sigma) & _flip_exp(r * r, 2 * sigma**2)
-        drawn = numpy.concatenate([drawn, y[accepted]])
+        drawn = numpy.concatenate([drawn, y.compress(accepted)])
     return drawn[:count]
 
 
 def _discrete_laplace(scale: int, tries: int) -> Array:
     """Draws at most `tries` integers y with a probability proportional to exp(-|y|/scale)."""
     remainders = _uniform(scale, tries)
-    remainders = remainders[_flip_small_exp(remainders, scale)]
+    remainders = remainders.compress(_flip_small_exp(remainders, scale))
     magnitudes = remainders + scale * _geometric(remainders.size)
     negative = _uniform(2, magnitudes.size) == 1
     return numpy.where(negative, -magnitudes, magnitudes)[~negative | (magnitudes > 0)]
@@ -54,7 +54,7 @@ def _geometric(count: int) -> Array:
     drawn = numpy.zeros(count, numpy.int64)
     rising = numpy.arange(count)
     while rising.size:
-        rising = rising[_flip_small_exp(numpy.ones(rising.size, numpy.int64), 1)]
+        rising = rising.compress(_flip_small_exp(numpy.ones(rising.size, numpy.int64), 1))
         drawn[rising] += 1
     return drawn
 
@@ -72,13 +72,14 @@ def _flip_small_exp(numerators: Array, denominator: int) -> Array:
     """Does the same for fractions x ≤ 1: flips coins of bias x/1, x/2, x/3, … until one fails,
     and returns whether its number is odd."""
     heads = numpy.ones(numerators.size, bool)
-    going = numpy.arange(numerators.size)
-    k = 1
+    going = numpy.flatnonzero(_uniform(denominator, numerators.size) < numerators)
+    k = 2
     while going.size:
-        going = going[_uniform(k, going.size) == 0]
-        going = going[_uniform(denominator, going.size) < numerators[going]]
-        k += 1
         heads[going] = k % 2 == 1
+        # With a random mask, compress is several times faster than indexing.
+        going = going.compress(_uniform(k, going.size) == 0)
+        going = going.compress(_uniform(denominator, going.size) < numerators[going])
+        k += 1
     return heads
 
 
