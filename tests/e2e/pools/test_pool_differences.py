@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Where calls on nodes could silently differ from local ones, they do not, or the user is told."""
 
+import argparse
 import errno
 import logging
 import os
@@ -310,6 +311,24 @@ def test_a_caught_import_or_thread_is_reported(run: Any, work: Any, name: str) -
 
     with pytest.warns(MeshWarning, match=f"went on without {name}, because"):
         assert run(attempt, [0]) == ["fallback"]
+
+
+def read_arguments(way: int) -> Any:
+    parse = argparse.ArgumentParser().parse_args
+    return [lambda: vars(parse([])), lambda: vars(parse()), lambda: "--fast" in sys.argv,
+            lambda: len(sys.argv) > 1, lambda: sys.argv[1:]][way]()
+
+
+def test_a_look_at_the_scripts_arguments_is_reported(run: Any, monkeypatch: Any) -> None:
+    monkeypatch.setattr(sys, "argv", ["script.py"])
+    assert run(read_arguments, [2]) == [False]
+    sys.argv.append("--fast")
+    assert run(read_arguments, [0]) == [{}]
+    for way in range(1, 5):
+        with pytest.warns(MeshWarning, match="read_arguments read sys.argv"):
+            assert not run(read_arguments, [way])[0]
+    with pytest.warns(MeshWarning, match="read sys.argv"):
+        assert type(run(lambda _: sys.argv, [0])[0]) is list
 
 
 SETTINGS = """

@@ -36,6 +36,7 @@ from .printed import may_contain_text, show_text, split_output
 from .remote import SCRATCH_BYTES, Remote
 from .result_riders import EXCEPTIONS, FRAMING, PATHS, with_rider
 from .riders import refusals
+from .riders.arguments import REPORT as MISSED_ARGUMENTS
 
 # Matches the last log line if serialization changed the result. The log is untrusted.
 CHANGES = re.compile(re.escape(guest.CHANGED) + r"([\w ,]{1,1000})\n\Z")
@@ -227,6 +228,11 @@ class Calls:
                 "nodes have no subprocesses, threads, signals or system modules, so its result may "
                 "differ from a local one; do that work in the caller, and use time_limit= in place "
                 "of an alarm or a timer"
+            )
+        if MISSED_ARGUMENTS in task.shown_log:
+            warn_of_difference(
+                f"{self.definition.name} read sys.argv, which has none of this script's arguments "
+                "on nodes; parse them in the caller, and pass the values"
             )
         self._warnings.compare_filters(task.shown_log)
         log = task.shown_log if self.remote.packages else ""

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import re
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,7 @@ from ..calls.encoding import expand
 from .function_names import usage_of
 from .habits.references import ENVIRONMENT, GLOBS
 from .layer import Layer
-from .riders import folder_names, printing, refusals, watch, written_files
+from .riders import arguments, folder_names, printing, refusals, watch, written_files
 from .riding import run_first
 from .sent_paths import hidden_folders
 
@@ -29,6 +30,8 @@ REFUSED = {
     ),
     rf"({'|'.join(refusals.MISSING_MODULES)})\b.*": refusals.watch_imports,
 }
+# The references for which a call gets the rider `arguments`.
+COMMAND_LINE = r"(sys\.argv|argparse|optparse)\b.*"
 # The references for which a call gets the rider `framing`.
 REAL_STDOUT = r"sys\.__stdout__\b.*|(os|posix|nt)\.(writev?|fdopen)\b.*"
 
@@ -54,6 +57,8 @@ def watch_refusals(layer: Layer) -> None:
         if layer.habits.refers_to(references) or any(re.match(references, it) for it in imports):
             run_first(layer, refusals.install)
             run_first(layer, watcher)
+    if sys.argv[1:] and layer.habits.refers_to(COMMAND_LINE):
+        run_first(layer, arguments.install)
 
 
 def keep_printed_text(layer: Layer) -> None:
