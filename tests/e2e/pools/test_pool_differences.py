@@ -418,8 +418,8 @@ def test_printed_text_arrives_whole_and_unchanged(run: Any, capsysbinary: Any) -
 def test_a_call_prints_once_even_if_it_fails_or_runs_again(mesh: Mesh, capsys: Any) -> None:
     def hoard(n: int) -> None:
         print(n)
-        sys.argv.append(n)
-        if len(sys.argv) > 2 or n < 0:
+        sys.path.append("hoarded")
+        if sys.path.count("hoarded") > 1 or n < 0:
             raise MemoryError
 
     with Pool(mesh=mesh, stdout=True) as pool:
