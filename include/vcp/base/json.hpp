@@ -17,7 +17,7 @@
 ///
 /// We use our own because no packaged library combines access to the original bytes, exact
 /// integers, rejection of duplicate members, and no allocation per value. See
-/// docs/internals/json.md.
+/// docs/internals/dependencies.md.
 namespace vcp::json {
 
 enum class Kind : std::uint8_t { null, boolean, number, string, array, object };

@@ -16,7 +16,7 @@
 #include "vcp/fl/round.hpp"
 
 /// The receipts of federated learning rounds, which the coordinator writes and an auditor reads.
-/// docs/reference/round-receipts.md has the format.
+/// docs/reference/receipts.md has the format.
 namespace vcp::rounds {
 
 /// The settings that turn a round's updates into the next model.

@@ -15,7 +15,7 @@ QUICK = ["SECURITY.md", "examples/README.md", "docs/operating/load-tests.md",
          *_in("docs/operating", "browsers clusters installing machine-code security witnesses"),
          *_in("docs/reference",
               """errors exec export-folders limits proof-formats python-interpreter python-pools
-                 receipts rest round-receipts sandbox segments""")]
+                 receipts rest sandbox segments""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",
@@ -35,5 +35,5 @@ GENERATED = _in("docs/reference", "vcp vcp-load vcp-node vcpd")
 
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """
-    aggregation architecture browser checkpoints contributing dependencies groth16 inference json
+    aggregation architecture browser checkpoints contributing dependencies groth16 inference
     performance placement python-calls sandbox secure-aggregation storage toolchain verification""")
