@@ -22,6 +22,7 @@ import pytest
 
 from ambient_vcp import Mesh, MeshWarning, Pool, TaskFailed, send
 from ambient_vcp.parallel import pool as pool_module
+from ambient_vcp.tasks.answers import Answer
 from harness import modules
 from harness.calls.joblib_package import import_joblib
 from harness.calls.modules import users_folder
@@ -387,9 +388,32 @@ def test_the_real_stdout_stays_out_of_the_result(run: Any, options: Any, capsys:
     assert capsys.readouterr().out == ("333\n" if "stdout" in options else "")
 
 
+def write_to(descriptor: int) -> int:
+    with open(descriptor, "w", closefd=False) as stream:
+        stream.write("7")
+    return 5
+
+
+def reopen(n: int) -> int:
+    sys.stdout = open(1, "w")
+    print(7, end="", flush=True)
+    return n
+
+
+@pytest.mark.parametrize("options", [{}, REUSE])
+def test_digits_on_an_opened_descriptor_stay_out_of_the_result(run: Any, options: Any) -> None:
+    assert run(write_to, [1], **options) == run(reopen, [5], **options) == [5]
+
+
+def test_a_call_that_opens_another_descriptor_keeps_its_output(mesh: Mesh) -> None:
+    task = mesh.function(write_to).submit(2)
+    assert task.result() == 5
+    assert Answer.read(task.info()).bytes == b"5"
+
+
 def test_stdout_separates_digits_that_no_name_gives_away(run: Any, capsys: Any) -> None:
     def write(n: int) -> int:
-        with open(1, "w", closefd=False) as stream:
+        with open(**{"file": 1, "mode": "w", "closefd": False}) as stream:
             stream.write("7")
         return n
 

@@ -36,7 +36,6 @@ from .printed import may_contain_text, show_text, split_output
 from .remote import SCRATCH_BYTES, Remote
 from .result_riders import EXCEPTIONS, FRAMING, PATHS, with_rider
 from .riders import refusals
-from .riders.arguments import REPORT as MISSED_ARGUMENTS
 
 # Matches the last log line if serialization changed the result. The log is untrusted.
 CHANGES = re.compile(re.escape(guest.CHANGED) + r"([\w ,]{1,1000})\n\Z")
@@ -149,7 +148,8 @@ class Calls:
             output = Answer.read(task).bytes
         except Exception:  # Reading the result reports that.
             return None
-        if not may_contain_text(output, self.definition.names_real_stdout):
+        can_write = self.definition.names_real_stdout or refusals.OPENED_STDOUT in task.shown_log
+        if not may_contain_text(output, can_write):
             return None
         self.remote.has_mixed_output = True
         log_once(
@@ -229,7 +229,7 @@ class Calls:
                 "differ from a local one; do that work in the caller, and use time_limit= in place "
                 "of an alarm or a timer"
             )
-        if MISSED_ARGUMENTS in task.shown_log:
+        if refusals.MISSED_ARGUMENTS in task.shown_log:
             warn_of_difference(
                 f"{self.definition.name} read sys.argv, which has none of this script's arguments "
                 "on nodes; parse them in the caller, and pass the values"

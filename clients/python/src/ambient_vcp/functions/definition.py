@@ -209,6 +209,8 @@ class Definition:
         self._examined = habits, imports
         self._needs_scratch = habits.needs_scratch
         self.names_real_stdout |= habits.refers_to(REAL_STDOUT)
+        if self._context.terms.is_reusable:  # No rider reports which descriptor such a call opens.
+            self.names_real_stdout |= habits.opens_descriptor
         packages = {*imports, *layer.optional}
         configured = packages - {"sklearn"} if SKLEARN_CALL in habits.references else packages
         has_packages = bool(packages - {"numpy", "pandas"})

@@ -13,7 +13,7 @@ from ..calls.encoding import expand
 from .function_names import usage_of
 from .habits.references import ENVIRONMENT, GLOBS
 from .layer import Layer
-from .riders import arguments, folder_names, printing, refusals, watch, written_files
+from .riders import folder_names, printing, refusals, watch, written_files
 from .riding import run_first
 from .sent_paths import hidden_folders
 
@@ -30,7 +30,7 @@ REFUSED = {
     ),
     rf"({'|'.join(refusals.MISSING_MODULES)})\b.*": refusals.watch_imports,
 }
-# The references for which a call gets the rider `arguments`.
+# The references for which a call gets `refusals.watch_arguments`.
 COMMAND_LINE = r"(sys\.argv|argparse|optparse)\b.*"
 # The references for which a call gets the rider `framing`.
 REAL_STDOUT = r"sys\.__stdout__\b.*|(os|posix|nt)\.(writev?|fdopen)\b.*"
@@ -53,12 +53,18 @@ def watch_refusals(layer: Layer) -> None:
     if layer.context.terms.is_reusable:
         return
     imports = {it.module for source in layer.habits.functions for it in usage_of(source).imports}
-    for references, watcher in REFUSED.items():
-        if layer.habits.refers_to(references) or any(re.match(references, it) for it in imports):
-            run_first(layer, refusals.install)
-            run_first(layer, watcher)
+    watchers = [
+        watcher
+        for references, watcher in REFUSED.items()
+        if layer.habits.refers_to(references) or any(re.match(references, it) for it in imports)
+    ]
     if sys.argv[1:] and layer.habits.refers_to(COMMAND_LINE):
-        run_first(layer, arguments.install)
+        watchers.append(refusals.watch_arguments)
+    if layer.habits.opens_descriptor:
+        watchers.append(refusals.watch_stdout)
+    for watcher in watchers:
+        run_first(layer, refusals.install)
+        run_first(layer, watcher)
 
 
 def keep_printed_text(layer: Layer) -> None:

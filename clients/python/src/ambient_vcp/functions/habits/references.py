@@ -61,6 +61,7 @@ class Habits:
     functions: dict[Source, FunctionType] = field(default_factory=dict)
     modules: dict[str, str] = field(default_factory=dict)  # the files of the caller's modules
     catches: bool = False  # whether it handles exceptions
+    opens_descriptor: bool = False  # whether it may open the real standard output by its number
     imports_files: bool = False  # whether it imports a module that is sent as a file
     new_syntax: str = ""  # why the default version of Python cannot compile it
 
@@ -108,6 +109,7 @@ class Habits:
         self.names |= usage.mentioned | syntax.names
         self.variables |= syntax.texts
         self.catches |= syntax.catches
+        self.opens_descriptor |= syntax.opens_descriptor
         self.new_syntax = self.new_syntax or source.new_syntax
         self.imports_files |= any(it.partition(".")[0] in files for it in syntax.imported.values())
 
@@ -230,6 +232,7 @@ class _Syntax:
     names: set[str]
     texts: set[str]
     catches: bool
+    opens_descriptor: bool
 
 
 @functools.lru_cache(maxsize=4096)
@@ -258,7 +261,16 @@ def _syntax_of(source: Source) -> _Syntax:
         names=names,
         texts=_variables_read(nodes),
         catches=ast.ExceptHandler in kinds,
+        # Without closefd, discarding the stream closes the descriptor, and the call fails.
+        opens_descriptor="closefd" in keywords or any(map(_opens_stdout, nodes)),
     )
+
+
+def _opens_stdout(node: ast.AST) -> bool:
+    match node:
+        case ast.Call(ast.Name(name) | ast.Attribute(_, name), [ast.Constant(1), *_]):
+            return name in ("open", "FileIO")
+    return False
 
 
 def _variables_read(nodes: list[ast.AST]) -> set[str]:

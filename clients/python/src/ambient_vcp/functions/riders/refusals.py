@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Notices when a call asks for a process, thread, signal or module that the sandbox lacks, and
-reports that in the log if the call returns a result all the same."""
+"""Notices when a call asks for something that it cannot have on a node: a process, thread, signal
+or system module, the script's arguments, or a standard output of its own. Reports that in the log
+if the call returns a result all the same."""
 
 import sys
 from typing import Any
 
 REPORT = "ambient_vcp: went on without: "
+MISSED_ARGUMENTS = "ambient_vcp: looked for arguments in sys.argv\n"
+OPENED_STDOUT = "ambient_vcp: opened the real standard output\n"
 MISSING_MODULES = ("ctypes", "fcntl", "grp", "mmap", "pwd", "resource", "ssl", "termios")
 
 refused: set[str] = set()
+lines: set[str] = set()
 
 
 def install() -> None:
@@ -17,10 +21,33 @@ def install() -> None:
 
     def report_and_pack(result: Any) -> Any:
         if refused:
-            print(REPORT + " ".join(sorted(refused)), file=sys.__stderr__)
+            lines.add(REPORT + " ".join(sorted(refused)) + "\n")
+        for line in sorted(lines):
+            print(line, end="", file=sys.__stderr__)
         return pack(result)
 
     guest.pack = report_and_pack
+
+
+def watch_arguments() -> None:
+    def noting(name: str) -> Any:
+        def method(self: list[str], *args: Any) -> Any:
+            if args != (0,):  # Every parser reads the program's name.
+                lines.add(MISSED_ARGUMENTS)
+            return getattr(list, name)(self, *args)
+
+        return method
+
+    names = "__contains__", "__getitem__", "__iter__", "__len__", "copy", "count", "index"
+    sys.argv = type("list", (list,), {name: noting(name) for name in names})(sys.argv)
+
+
+def watch_stdout() -> None:
+    def noting(event: str, args: tuple[Any, ...]) -> None:
+        if event == "open" and args[0] == 1:
+            lines.add(OPENED_STDOUT)
+
+    sys.addaudithook(noting)
 
 
 def watch_subprocess() -> None:
