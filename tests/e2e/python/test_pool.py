@@ -72,6 +72,13 @@ def test_a_script_gets_what_a_local_pool_gives(mesh):
         assert list(script(pool)) == expected
 
 
+def test_an_empty_map_calls_its_callback_as_in_release_0_5_0(mesh: ambient_vcp.Mesh) -> None:
+    seen = []
+    with Pool(mesh=mesh) as pool:
+        assert pool.map_async(halve, [], callback=seen.append).get() == []
+    assert seen == [[]]
+
+
 def test_short_calls_share_tasks_on_nodes(mesh):
     with Pool(mesh=mesh, name="short") as pool:
         found = pool.map(lambda n: (n, sys.platform), range(300))
