@@ -178,6 +178,19 @@ def test_the_warning_comes_before_the_charge_and_needs_no_record(
     assert ledger.spent() == 0
 
 
+@pytest.mark.parametrize(("name", "size"), [
+    ("divided", 3), ("divided last recall", 4), ("divided soft labels", 4), ("divided one_hot", 5)])
+def test_all_classes_are_divided_by_one_size_if_companions_outgrow_the_batch(
+    step: Function, name: str, size: int
+) -> None:
+    # The gradients must be small, because clipping would hide their weights.
+    net, loss = nn.Linear(4, 3), loss_from(lambda s, y: CRITERIA[name](s, y) * CLIP / 10)
+    records = labelled(3, size)
+    with pytest.warns(MeshWarning, match="the loss") as told:
+        assert step(net, loss, records, at_once=3) == by_pytorch(net, loss, records)
+    assert f"counts as {size}." in str(told.pop(MeshWarning).message)
+
+
 def test_companions_do_not_excuse_weights_from_the_batch(step: Function) -> None:
     loss = loss_from(lambda s, y: focal(s, F.one_hot(y) / F.one_hot(y).sum(0).clamp(min=1)))
     with pytest.raises(ValueError, match="depends on other records"):

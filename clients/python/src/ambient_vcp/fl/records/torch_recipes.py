@@ -95,8 +95,12 @@ class Recipe:
         if not self._may_use_batch_size(self._company.records):
             return
         # A loss that shows no coupling keeps the results that it had in release 0.5.0, unless
-        # some classes need companions: all classes must be divided by the same size.
-        if not (self._company.records or trial.couples_records() or self._fallbacks_mend()):
+        # some classes need companions: all classes must be divided by the same size, which
+        # must have room for the companions.
+        companies = [self._company, *(self._fallbacks if self._fallbacks_mend() else ())]
+        if most := max(len(each.records) for each in companies):
+            self._batch_size = max(self._batch_size, 2 + most)
+        elif not trial.couples_records():
             return
         if not self._company.records and (factor := trial.factor_at(self._batch_size)):
             self._factor = factor
@@ -206,6 +210,6 @@ class Recipe:
     def _company_of(self, group: list[Any]) -> Company:
         if not self._may_use_batch_size(group):
             return Company(group)
-        # A batch above its nominal size would give the failing classes less weight than the others.
+        # Needless companions would raise the size by which the loss is divided.
         room, kept = self._batch_size - 2, len(self._company.records)
         return Company(self._search.thinned(group, room, kept), fills_batch=True)
