@@ -293,7 +293,8 @@ def test_a_split_stays_the_same_in_every_release_and_type_of_column(privacy, np)
 @pytest.mark.parametrize(("ids", "told"), [
     (range(9), "row numbers"), ([7, None, math.nan, ""], "3 of 4 .* no id"), ([1e17], "as text"),
     ([5, 0, 3], "row numbers"), (["a", "b", "a"], "1 of 3 records repeat"),
-    ([object()], "from run to run")])
+    ([object()], "from run to run"), ([("a", 61), ("a", 62)], "several columns"),
+    ([{"id": "a", "age": 61}], "several columns")])
 def test_a_split_warns_of_poor_ids(privacy, ids, told):
     with pytest.warns(MeshWarning, match=told):
         assert sum(map(len, privacy.split(ids))) == len(ids)
@@ -311,7 +312,7 @@ def test_a_split_refuses_bad_arguments(privacy):
     for shares in 0.2, [], [80, 20], [1.5, -0.5], [math.nan], "1":
         with pytest.raises(ValueError, match="add up to 1"):
             privacy.split(["a"], shares)
-    for ids in 3000, "patient_id", {"a", "b"}:
+    for ids in 3000, "patient_id", {"a", "b"}, {"id": ["a"], "age": [61]}:
         with pytest.raises(TypeError, match="one id for each record"):
             privacy.split(ids)
 

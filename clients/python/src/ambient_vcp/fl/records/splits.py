@@ -7,7 +7,7 @@ import hashlib
 import math
 import re
 from bisect import bisect_right
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import accumulate
 from numbers import Real
 from typing import Any
@@ -54,13 +54,18 @@ def split(
         and math.isclose(sum(shares), 1, abs_tol=1e-6)
     ):
         raise ValueError(f"shares must be positive and add up to 1, as (0.8, 0.2), not {shares!r}")
-    if isinstance(ids, str | bytes | set | frozenset) or not isinstance(ids, Iterable):
+    if isinstance(ids, str | bytes | set | frozenset | Mapping) or not isinstance(ids, Iterable):
         raise TypeError(f"ids must hold one id for each record, but is a {type(ids).__name__}")
     # Iterating over a DataFrame would give the names of its columns.
     values = list(ids.to_numpy() if hasattr(ids, "to_numpy") else ids)
     if any(map(_has_lost_digits, values)):
         warn("the ids are too long for floating-point numbers and lost digits; read them as text")
     keys = list(map(_key_of, values))
+    if any(map(_has_columns, values)):
+        warn(
+            "the ids have several columns, so a patient's records can land in different parts if "
+            "any column differs. Pass only the column of ids, and join a compound id into one text"
+        )
     _warn_of_poor_ids(keys)
     limits = list(accumulate(shares))[:-1]
     parts: list[list[int]] = [[] for _ in shares]
@@ -69,6 +74,11 @@ def split(
         parts[bisect_right(limits, int.from_bytes(digest[:8], "big") / 2**64)].append(position)
     _warn_of_sizes([len({keys[at] for at in part}) for part in parts], shares)
     return tuple(Positions.of(part, len(keys)) for part in parts)
+
+
+def _has_columns(value: Any) -> bool:
+    plain = value.tolist() if hasattr(value, "tolist") else value
+    return isinstance(plain, list | tuple | Mapping) and len(plain) > 1
 
 
 def _has_lost_digits(value: Any) -> bool:
