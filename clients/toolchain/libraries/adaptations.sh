@@ -67,7 +67,9 @@ adapt_integers() {
 }
 
 adapt_streams() {
-  copy stdio/{__towrite,fopen,getdelim,stdout}.c
+  copy stdio/{fopen,getdelim,stdout}.c
+  # Writing to a read-only stream sets errno, as does reading from a write-only one.
+  adapt 's/f->flags \|= F_ERR;/& errno = EBADF;/' stdio/__to{read,write}.c
   edit 's/\.lbf = .*/.lbf = EOF,/' src/stdio/stdout.c # It is never a terminal.
   adapt 's/\) - 1;/) ? 1 : EOF;/' stdio/fputs.c
   adapt 's/return r;/return r ?: __builtin_strlen(s) + 1;/' stdio/puts.c

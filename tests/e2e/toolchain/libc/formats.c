@@ -158,3 +158,22 @@ TOPIC(streams) {
   printf("%d", puts(add_some(strcpy(text, ""), 5, "x")));
   free(line);
 }
+
+TOPIC(wrong_direction) {
+  char text[4];
+  const int action = between(0, 7);
+  fclose(fopen("one-way", "w"));
+  FILE* file = fopen("one-way", action < 4 ? "r" : "w");
+  printf("%d: ", action);
+  errno = 0;
+  if (action == 0) printf("%d ", fputs("a", file));
+  if (action == 1) printf("%d ", putc('a', file));
+  if (action == 2) printf("%zu ", fwrite("a", 1, 1, file));
+  if (action == 3) printf("%d ", fprintf(file, "%d", action));
+  if (action == 4) show(fgets(text, sizeof text, file));
+  if (action == 5) printf("%d ", getc(file));
+  if (action == 6) printf("%zu ", fread(text, 1, 1, file));
+  if (action == 7) printf("%d ", fscanf(file, "%c", text));
+  show_errno();
+  fclose(file);
+}
