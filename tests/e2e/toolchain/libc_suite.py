@@ -88,10 +88,12 @@ def test_parsers_survive_fuzzing_under_sanitizers() -> None:
         *("clang-19", "-std=gnu2x", "-w", "-D_GNU_SOURCE", "-include", PROBES / "fuzzed.h"),
         *("-fsanitize=fuzzer,address,undefined", "-fno-sanitize-recover=all", PROBES / "fuzz.c"),
         "-fno-sanitize-coverage=trace-cmp",  # It would take most of the time.
+        "-fno-sanitize-coverage=stack-depth",  # It varies with the stack's random address.
         *(ROOT / f"clients/toolchain/glibc/{name}.c" for name in FUZZING_SEEDS),
     )
     Path("corpus").mkdir()
     for name, seed in FUZZING_SEEDS.items():
         Path("corpus", Path(name).name).write_bytes(seed)
     runs = 200_000 if EXHAUSTIVE else 20_000
-    succeed("./a.out", "-seed=1", f"-runs={runs}", "-max_len=100", "-print_funcs=0", "corpus")
+    repeatable = "-seed=1", "-reload=0"  # By default, a timer rereads the corpus.
+    succeed("./a.out", *repeatable, f"-runs={runs}", "-max_len=100", "-print_funcs=0", "corpus")
