@@ -7,7 +7,7 @@
 # In a cross build, Meson does not look for these by itself.
 export FC="${FC:-gfortran}" PKG_CONFIG="${PKG_CONFIG:-pkg-config}"
 
-# Whatever is not another command means setup.
+# Meson runs setup unless it is given another command.
 case ${2:-} in
   compile | configure | devenv | dist | env2mfile | fmt | format | help | init | install | \
     introspect | reprotest | rewrite | runpython | subprojects | test | unstable-* | wrap | --internal)

@@ -17,7 +17,7 @@ typedef struct Closure {
   int (*destroy)(int thread_id, struct Closure* closure);
 } Closure;
 
-/// What the runtime keeps in front of each closure.
+/// The runtime's header, which precedes each closure.
 typedef struct Task {
   _Alignas(ALIGNMENT) size_t size;
   int flags;

@@ -22,7 +22,7 @@
     has_warned = true;                                                \
   } while (false)
 
-/// What the standard calls internal control variables. Regions and tasks inherit a copy.
+/// OpenMP's internal control variables. Regions and tasks inherit a copy.
 typedef struct {
   int threads;
   const char* inner_threads;  ///< The rest of the list in OMP_NUM_THREADS.

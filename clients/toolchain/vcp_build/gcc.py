@@ -4,7 +4,7 @@
 from . import say
 
 # These three lists come from `diagtool show-enabled`, which prints what clang rejects by default.
-# What GCC rejects too stays an error, because the tests of configure depend on that.
+# Code that GCC also rejects remains an error, because configure's tests depend on that.
 ACCEPTED_WITH_A_WARNING = """
     implicit-function-declaration implicit-int int-conversion incompatible-pointer-types
     incompatible-function-pointer-types return-mismatch parentheses non-pod-varargs atomic-access

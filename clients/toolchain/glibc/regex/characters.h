@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What regular expressions and the patterns of fnmatch share.
+// Character handling for both regular expressions and fnmatch.
 #pragma once
 #include <limits.h>
 #include <stdbool.h>

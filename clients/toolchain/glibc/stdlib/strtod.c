@@ -59,7 +59,7 @@ static void divide(Number* n, uint32_t divisor) {
   if (n->limbs[n->size - 1] == 0) --n->size;
 }
 
-/// Adds limbs at the low end until there are so many bits, without changing the value.
+/// Adds limbs at the low end until `n` has at least `bits` bits, without changing the value.
 static void extend(Number* n, long bits) {
   const long added = (bits - bit_length(n) + 31) / 32;
   if (added <= 0) return;
@@ -137,7 +137,7 @@ static long parse_exponent(const char** text, char letter) {
   const int sign = *at == '-' ? -1 : 1;
   long value = 0;
   for (at += *at == '-' || *at == '+'; digit_value(*at) < 10; *text = ++at) {
-    if (value < 1L << 40) value = 10 * value + digit_value(*at);  // No text has so many digits.
+    if (value < 1L << 40) value = 10 * value + digit_value(*at);  // No input has 2^40 digits.
   }
   return sign * value;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What strftime and strptime share. Years are counted from 0, not from 1900.
+// Calendar helpers for strftime and strptime. Years are counted from 0, not from 1900.
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>

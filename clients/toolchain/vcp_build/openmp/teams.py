@@ -17,8 +17,8 @@ WAITS = (
     r"__kmpc_(barrier|cancel_barrier|copyprivate|doacross_wait)|__vcp_omp_alternate"
     r"|_*pthread_(barrier_|cond_timed)wait|sem_timedwait"
 )
-# The first only waits during a race. What the others call through pointers, such as handlers and
-# threads, is no part of a region's work.
+# The first only waits during a race. The others call handlers and thread functions through
+# pointers, and those calls are not part of a region's work.
 NOT_FOLLOWED = r"__cxa_guard_acquire|__vcp_(main|system_call)|exit|.*::_*(terminate|unexpected)\(.*"
 
 

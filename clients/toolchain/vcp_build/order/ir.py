@@ -24,7 +24,7 @@ JUMPS = {"br", "switch", "invoke", "indirectbr", "catchret"}
 
 
 class Module:
-    """What a module says about the functions that it defines or calls."""
+    """Information about the functions that a module defines or calls."""
 
     def __init__(self, text: str) -> None:
         self.headers: dict[str, str] = dict(HEADER.findall(text))
@@ -152,7 +152,7 @@ class Function:
             pending, reached = [root], set()
             while pending:
                 if (label := pending.pop()) in paths:
-                    # What follows `throw` or abort() in a ?: belongs to the code that it rejoins.
+                    # Code after `throw` or abort() in a ?: belongs to the path that it rejoins.
                     number = paths[label] if blocks[root][0].is_dead else number
                 elif label not in reached and (label == root or not HANDLER.fullmatch(label)):
                     reached.add(label)
