@@ -17,8 +17,8 @@ namespace vcp::tar {
 
 inline constexpr std::size_t kBlockBytes = 512;
 
-/// Returns the header that precedes a file's contents. By default, only the owner can access the
-/// file. A name longer than 100 bytes gets an additional pax header (POSIX.1-2001).
+/// Returns the header of a file, or of a folder if the name ends with a slash. By default, only the
+/// owner has access. A name longer than 100 bytes gets an additional pax header (POSIX.1-2001).
 [[nodiscard]] std::string header(std::string_view name, std::uint64_t size, Time modified,
                                  std::uint32_t mode = 0600);
 

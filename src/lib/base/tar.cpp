@@ -71,6 +71,7 @@ std::optional<std::uint64_t> get_number(std::string_view text) {
 }
 
 constexpr std::string_view kRegular = "0";
+constexpr std::string_view kFolder = "5";
 constexpr std::string_view kExtended = "x";
 
 /// Returns a pax extended-header record, which starts with its own length.
@@ -105,11 +106,12 @@ std::string make_block(std::string_view name, std::uint64_t size, Time modified,
 }  // namespace
 
 std::string header(std::string_view name, std::uint64_t size, Time modified, std::uint32_t mode) {
-  if (name.size() <= kName.length) return make_block(name, size, modified, mode, kRegular);
+  const std::string_view type = name.ends_with('/') ? kFolder : kRegular;
+  if (name.size() <= kName.length) return make_block(name, size, modified, mode, type);
   const std::string path = record("path", name);
   std::string extended = make_block("pax", path.size(), modified, mode, kExtended) + path;
   extended.resize(extended.size() + padding(path.size()), '\0');
-  return extended + make_block(name.substr(0, kName.length), size, modified, mode, kRegular);
+  return extended + make_block(name.substr(0, kName.length), size, modified, mode, type);
 }
 
 std::optional<Entry> read_header(std::string_view block) {

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Every program loads the machine code that `vcp modules compile` has installed for it."""
 
+import io
 import os
 import shutil
+import tarfile
 from concurrent.futures import ThreadPoolExecutor
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
@@ -118,6 +121,56 @@ def test_the_local_node_loads_it(start_daemon: Any, code: Path) -> None:
     daemon = start_daemon(args=["--machine-code-dir", code.parent, "--local-slots", 1])
     assert tasks.completed(daemon.admin, HELLO)["result"]["output_text"] == "hello"
     assert os.listdir(daemon.data_dir / "local-node/compiled") == ["key"]
+
+
+@pytest.fixture
+def prefix(code: Path, tmp_path: Path) -> Path:
+    """An installation like the wheel's, which lists its code instead of having an archive."""
+    for folder in ["bin", "lib", "lib/vcp", "lib/vcpd"]:
+        (tmp_path / folder).mkdir(0o755)
+    (tmp_path / "bin/vcp-node-linux-amd64").write_text("a program")
+    (tmp_path / "lib/vcpd/vcp-machine-code-amd64.list").write_text(f"{code.name} large.code\n")
+    code.with_name("large.code").write_bytes(os.urandom(2**20 + 1))
+    shutil.copytree(code.parent, tmp_path / "lib/vcp/machine-code")
+    return tmp_path
+
+
+def test_the_coordinator_packs_only_the_listed_code(
+    start_daemon: Any, code: Path, prefix: Path
+) -> None:
+    (prefix / "lib/vcp/machine-code/private.code").write_text("a secret")
+    first, second = (start_daemon(args=["--node-programs", prefix / "bin"]) for _ in range(2))
+    packed = first.anonymous.get("/join/machine-code/amd64").body
+
+    with tarfile.open(fileobj=io.BytesIO(packed), mode="r:gz") as archive:
+        folder, *files = archive.getmembers()
+        assert folder.isdir() and [it.mode for it in archive] == [0o755, 0o644, 0o644]
+        assert {it.name: archive.extractfile(it).read() for it in files} == {
+            f"vcp-machine-code/{it.name}": it.read_bytes() for it in code.parent.iterdir()
+        }
+    # An invitation pins the hash, and must also work after a restart.
+    assert sha256(packed).hexdigest().encode() in second.anonymous.get("/join/install.sh").body
+
+    (prefix / "lib/vcp/machine-code/large.code").write_text("upgraded")
+    (prefix / "bin/vcp-node-linux-amd64").write_text("upgraded")
+    assert first.admin.get("installer").status == 200
+    upgraded = first.anonymous.get("/join/machine-code/amd64")
+    assert upgraded.status == 200 and upgraded.body != packed
+
+
+@pytest.mark.parametrize(
+    ("listed", "mode"),
+    [("missing.code", 0o755), ("../machine-code/large.code", 0o755), ("large.code", 0o777)],
+)
+def test_unusable_code_does_not_keep_machines_from_joining(
+    start_daemon: Any, prefix: Path, listed: str, mode: int
+) -> None:
+    (prefix / "lib/vcpd/vcp-machine-code-amd64.list").write_text(listed)
+    (prefix / "lib/vcp/machine-code").chmod(mode)
+    daemon = start_daemon(args=["--node-programs", prefix / "bin"])
+    assert daemon.anonymous.get("/join/machine-code/amd64").status == 404
+    assert daemon.anonymous.get("/join/vcp-node/amd64").body == b"a program"
+    eventually(lambda: "not offering the code in" in daemon.log(), "the warning")
 
 
 def test_an_invalid_module_leaves_nothing(programs: Programs, wat: Any, tmp_path: Path) -> None:
