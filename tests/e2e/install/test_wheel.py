@@ -5,6 +5,7 @@ Its dependencies and Flower are downloaded once from PyPI.
 """
 
 import sys
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -52,6 +53,9 @@ def test_a_wheel_works(python, daemon, tmp_path):
     pip(python, "wheel", "--no-deps", "--no-build-isolation", "-w", tmp_path,
         ROOT / "clients" / "python")
     [wheel] = tmp_path.glob("ambient_vcp-*-py3-none-any.whl")
+    with zipfile.ZipFile(wheel) as archive:
+        [licence] = (it for it in archive.namelist() if it.endswith("/licenses/LICENSE"))
+        assert archive.read(licence) == (ROOT / "LICENSE").read_bytes()
     pip(python, "install", "--no-deps", "--force-reinstall", wheel)
     works(python, daemon)
     assert installed_version(python) == daemon.anonymous.get("health").json()["version"]
