@@ -2,10 +2,14 @@
 """What a new user runs first: the quickstart, with stand-ins for its build tools, and the liar."""
 
 import os
+import shlex
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable
+import threading
+from collections.abc import Callable, Iterator
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
@@ -25,11 +29,13 @@ WITHOUT_RUST = {
                      done""",
     "apt-get": 'echo "$@" >>~/apt.log',
 }
+WITHOUT_BUILD_TOOLS = dict.fromkeys(["apt-get", "c++", "cmake", "ninja", "sudo"], "exit 1")
+RELEASED = ["vcp-linux-amd64", "vcp-node-linux-amd64", "vcpd-linux-amd64", "wordcount.wasm"]
 
 
 @pytest.fixture
 def quickstart(programs: Programs, tmp_path: Path) -> Quickstart:
-    """Runs the script in a checkout that is built already. Each argument replaces a tool."""
+    """Runs the script in a checkout that is built already. Each keyword replaces a tool."""
     checkout, tools = tmp_path / "a checkout", tmp_path / "tools"
     shutil.copytree(ROOT / "scripts", checkout / "scripts")
     shutil.copy(ROOT / "LICENSE", checkout)
@@ -41,13 +47,58 @@ def quickstart(programs: Programs, tmp_path: Path) -> Quickstart:
     variables = {"PATH": f"{tools}:{os.environ['PATH']}", "HOME": str(tmp_path),
                  "VCP_TOKEN": "of-another-mesh", "http_proxy": "http://127.0.0.1:1"}
 
-    def start(**scripts: str) -> subprocess.CompletedProcess[str]:
+    def start(*options: str | Path, **scripts: str) -> subprocess.CompletedProcess[str]:
         for name, script in (usual | WITHOUT_RUST | scripts).items():
             (tools / name).write_text(f"#!/bin/sh\n{script}\n")
             (tools / name).chmod(0o755)
-        return run(checkout / "scripts/quickstart", "--once", env=programs.environment(variables))
+        direct = {"no_proxy": "127.0.0.1"} if "--from" in options else {}
+        return run(checkout / "scripts/quickstart", "--once", *options, cwd=tmp_path,
+                   env=programs.environment(variables | direct))
 
     return start
+
+
+@pytest.fixture
+def quickstart_from(quickstart: Quickstart, tmp_path: Path) -> Quickstart:
+    """Runs the script with --from, where nothing is built and nothing can be."""
+    shutil.rmtree(tmp_path / "a checkout/build")
+    return partial(quickstart, "--from", uname="echo Linux x86_64", **WITHOUT_BUILD_TOOLS)
+
+
+@pytest.fixture
+def release(programs: Programs, tmp_path: Path) -> Path:
+    """A release whose programs start those under test. Like downloads, they are not executable."""
+    folder = tmp_path / "a release"
+    folder.mkdir()
+    for name in ("vcp", "vcp-node", "vcpd"):
+        script = f'#!/bin/sh\ntouch ~/started\nexec {shlex.quote(str(programs.path(name)))} "$@"\n'
+        (folder / f"{name}-linux-amd64").write_text(script)
+    shutil.copy(programs.bin_dir.parent / "examples/wordcount.wasm", folder)
+    write_checksums(folder, RELEASED)
+    return folder
+
+
+def write_checksums(folder: Path, names: list[str]) -> None:
+    (folder / "SHA256SUMS").write_text(succeed("sha256sum", *names, cwd=folder))
+
+
+@pytest.fixture
+def url(release: Path) -> Iterator[str]:
+    """The address of the release. Like GitHub, its server redirects each download."""
+
+    class Handler(SimpleHTTPRequestHandler):
+        def do_GET(self) -> None:
+            if self.path.startswith("/tag/"):
+                self.send_response(302)
+                self.send_header("Location", self.path.removeprefix("/tag"))
+                self.end_headers()
+            else:
+                super().do_GET()
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), partial(Handler, directory=release)) as server:
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        yield f"http://127.0.0.1:{server.server_port}/tag/"
+        server.shutdown()
 
 
 def test_it_ends_with_a_verified_result_on_one_screen(quickstart: Quickstart) -> None:
@@ -75,6 +126,49 @@ def test_a_failed_build_shows_the_error_and_names_its_log(quickstart: Quickstart
     done = quickstart(ninja="echo 'a.cpp: error: no space left'; exit 1")
     assert done.returncode == 1
     assert "error: no space left" in done.stderr and "build/quickstart.log" in done.stderr
+
+
+@pytest.mark.parametrize("source", ["folder", "server"])
+def test_a_release_gives_the_same_result(
+    quickstart_from: Quickstart, release: Path, url: str, source: str, tmp_path: Path
+) -> None:
+    done = quickstart_from(release.name if source == "folder" else url)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "100 the" in done.stdout and "weakest link: rechecked" in done.stdout
+    assert "stay in build/download/bin" in done.stdout and (tmp_path / "started").exists()
+    assert sorted(os.listdir(tmp_path / "a checkout/build/download")) == ["bin", "examples"]
+
+
+@pytest.mark.parametrize("name", RELEASED)
+def test_nothing_is_run_or_kept_if_a_file_has_changed(
+    quickstart_from: Quickstart, release: Path, url: str, name: str, tmp_path: Path
+) -> None:
+    (release / name).write_bytes((release / name).read_bytes()[:-1])
+    done = quickstart_from(url)
+    assert done.returncode == 1 and f"{name} from {url} does not have its hash" in done.stderr
+    assert not (tmp_path / "started").exists()
+    assert not any(it.is_file() for it in (tmp_path / "a checkout/build").rglob("*"))
+
+
+def test_it_says_why_a_release_is_unusable(
+    quickstart_from: Quickstart, release: Path, url: str
+) -> None:
+    def refusal(source: str | Path, **tools: str) -> str:
+        done = quickstart_from(source, **tools)
+        assert done.returncode == 1, done.stdout + done.stderr
+        return done.stderr
+
+    assert quickstart_from().returncode == 2
+    assert "is neither a folder nor" in refusal("nowhere")
+    assert "not for Linux aarch64" in refusal(release, uname="echo Linux aarch64")
+    assert "404\nquickstart: cannot get SHA256SUMS" in refusal(url + "other")
+    (release / "vcpd-linux-amd64").write_text("#!/bin/sh\necho old glibc >&2; exit 1")
+    write_checksums(release, RELEASED)
+    assert "old glibc\nquickstart: the released vcpd cannot start" in refusal(release)
+    (release / "wordcount.wasm").unlink()
+    assert "cannot get wordcount.wasm" in refusal(release)
+    write_checksums(release, RELEASED[:-1])
+    assert "does not list wordcount.wasm" in refusal(release)
 
 
 def test_the_liar_is_caught_and_leaves_nothing(programs: Programs, tmp_path: Path) -> None:
