@@ -117,7 +117,7 @@ gather_libraries() {
   directory=$work/toml-$architecture-$({ dpkg-query --show libtomlplusplus-dev && declare -f archive; } | key)
   once "$directory" logged build_from_toml_headers "$directory"
   ln -sf "$directory"/*.a "$folder"
-  for package in libcli11-dev libboost1.81-dev libtomlplusplus-dev nlohmann-json3-dev; do
+  for package in libcli11-dev libboost1.81-dev libstdc++-12-dev libtomlplusplus-dev nlohmann-json3-dev; do
     notice "$(dpkg-query --show "$package")" "/usr/share/doc/$package/copyright"
   done >>"$folder/notices"
 }

@@ -2,6 +2,12 @@
 # shellcheck shell=bash disable=SC2154
 # Adds the WebAssembly modules of a release to $dist. To be sourced after debian.sh.
 
+# scripts/quickstart --from runs this module.
+add_example() {
+  logged ninja -C "$root/build/portable-amd64" examples
+  install --mode=644 "$root/build/portable-amd64/examples/wordcount.wasm" "$dist"
+}
+
 add_inference_program() {
   # Everything else can be built with Debian's Rust.
   if ! command -v rustup >/dev/null; then

@@ -57,6 +57,9 @@ function(_vcp_link_portably)
   endforeach()
   # With a shared glibc, vcpd finds its database and its users as the system's other programs do.
   target_link_options(vcpd PRIVATE -static-libstdc++ -static-libgcc)
+  add_library(vcp_older_glibc OBJECT "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/older_glibc.cpp")
+  target_link_libraries(vcpd PRIVATE vcp_older_glibc)
+  target_link_options(vcpd PRIVATE LINKER:--wrap=arc4random,--wrap=_dl_find_object)
   set_property(TARGET vcp vcp-load vcp-node vcpd APPEND PROPERTY LINK_OPTIONS -s
                LINKER:--gc-sections,-z,relro,-z,now)
 endfunction()

@@ -2,6 +2,8 @@
 # shellcheck shell=bash disable=SC2154
 # Compiles the programs of a release in build/portable-ARCHITECTURE. To be sourced after libraries.sh.
 
+oldest_glibc=2.34 # RHEL 9 has this version, and Ubuntu 22.04 the next.
+
 # Sets $rustc to a compiler that can build Wasmtime for arm64. Rust's standard library works only
 # with the compiler that built it, so both come from Debian, whichever Rust the system has.
 unpack_rust() {
@@ -35,4 +37,14 @@ build_programs() {
   rm -rf "${directory:?}/bin"
   logged ninja -C "$directory" -j "$jobs" "$@"
   for program in "$@"; do cp "$directory/bin/$program" "$dist/$program-linux-$architecture"; done
+}
+
+# check_glibc PROGRAM: fails if the program would not start with the oldest glibc.
+check_glibc() {
+  local newest
+  newest=$({ objdump --private-headers "$1" | grep -oP 'GLIBC_\K\S+' && echo $oldest_glibc; } |
+    sort --version-sort | tail -n 1)
+  [ "$newest" != $oldest_glibc ] || return 0
+  objdump --dynamic-syms "$1" | grep -F "GLIBC_$newest" >&2 || true
+  die "${1##*/} needs glibc $newest, but must run with $oldest_glibc; see deploy/release/older_glibc.cpp"
 }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The files that scripts/release has written to build/dist, on systems without our libraries.
 
-This is a step of `scripts/test --long`. Debian's roots and uv are downloaded once.
+This is a step of `scripts/test --long`. Debian's roots, an older glibc and uv are downloaded once.
 """
 
 import hashlib
@@ -9,6 +9,7 @@ import json
 import re
 import shutil
 import sys
+import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -23,9 +24,10 @@ from harness.programs import HEARTBEAT_INTERVAL, Daemon, NodeAgent, Programs
 from harness.stretches import travellers
 from harness.stretches.turns import Turns
 from harness.tools.inference import inference_program
-from harness.tools.packages import CACHE, installed, succeed
+from harness.tools.packages import CACHE, from_conda_forge, installed, succeed
 
-DIST = Path(__file__).resolve().parents[3] / "build" / "dist"
+ROOT = Path(__file__).resolve().parents[3]
+DIST = ROOT / "build" / "dist"
 HOST = "mesh.test"
 TIMEOUT_SEC = 600
 UV = ["uv==0.13.8"]
@@ -123,14 +125,15 @@ def system(
 
 
 def fill_empty_root(root: Path) -> None:
-    """Adds the programs, and the three files of glibc that vcpd needs."""
-    for folder in ["usr/bin", "lib64", "lib", "etc"]:
+    """Adds the programs, and the three files of glibc that vcpd needs, as RHEL 9 has them."""
+    environment = from_conda_forge("oldest-glibc", "sysroot_linux-64=2.34").parent
+    glibc = environment / "x86_64-conda-linux-gnu/sysroot/lib64"
+    for folder in ["usr/bin", "lib64", "etc"]:
         (root / folder).mkdir(parents=True)
     for name in ["vcp", "vcp-node", "vcpd"]:
         shutil.copy(DIST / f"{name}-linux-amd64", root / "usr/bin" / name)
     for name in GLIBC:
-        folder = "lib64" if name.startswith("ld-") else "lib"
-        shutil.copy(Path("/usr/lib/x86_64-linux-gnu", name), root / folder)
+        shutil.copy(glibc / name, root / "lib64")
 
 
 def output_of(programs: Programs, name: str, *arguments: object, **variables: str) -> str:
@@ -155,7 +158,7 @@ def assert_offers_both_architectures(daemon: Daemon) -> None:
 
 
 def wheel() -> Path:
-    [found] = DIST.glob("ambient_vcp-*-manylinux_*_x86_64.whl")
+    [found] = DIST.glob("ambient_vcp-*-manylinux_2_34_x86_64.whl")
     return found
 
 
@@ -167,6 +170,25 @@ def test_the_checksums_cover_every_file() -> None:
     checked = succeed("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=DIST)
     names = {line.removesuffix(": OK") for line in checked.splitlines()}
     assert names | {"SHA256SUMS"} == {file.name for file in DIST.iterdir()}
+
+
+def test_the_quickstart_runs_the_release() -> None:
+    printed = succeed(ROOT / "scripts/quickstart", "--once", "--from", DIST)
+    assert "100 the" in printed and "weakest link: rechecked" in printed
+
+
+@pytest.mark.parametrize("platform", ["any", "x86_64"])
+def test_a_wheel_has_the_licences_of_its_contents(platform: str) -> None:
+    [file] = DIST.glob(f"*{platform}.whl")
+    with zipfile.ZipFile(file) as archive:
+        names = archive.namelist()
+        texts = {Path(it).name: archive.read(it) for it in names if ".dist-info/licenses/" in it}
+    assert {Path(it).stem for it in names if it.endswith(".wasm")} == {"python", "python-numpy"}
+    assert texts["LICENSE"] == (ROOT / "LICENSE").read_bytes()
+    expected = ["Python Software Foundation", "NumPy Developers", "Julian Seward", "Rich Felker"]
+    if platform != "any":
+        expected += ["regalloc2", "Daniel Stenberg", "GNU LESSER GENERAL PUBLIC LICENSE"]
+    assert [it for it in expected if it.encode() not in texts["NOTICES.txt"]] == []
 
 
 @pytest.mark.parametrize("architecture", ["amd64", "arm64"])
@@ -217,6 +239,12 @@ def test_a_mesh_runs_by_host_name_and_the_systems_authorities(
     # A name that is not found reaches every name service that the system lists.
     done = system.run("vcp", "--server", "https://unknown.test", "nodes", env={"VCP_TOKEN": "x"})
     assert done.returncode == 1 and b"resolve" in done.stderr, done
+
+
+@pytest.mark.parametrize("system", ["empty"], indirect=True)
+def test_vcpd_catches_exceptions_with_the_oldest_glibc(system: Programs) -> None:
+    done = system.run("vcpd", "--unknown")  # CLI11 reports this with an exception.
+    assert done.returncode == 2 and b"--unknown" in done.stderr, done
 
 
 @pytest.mark.parametrize("system", ["trixie"], indirect=True)
@@ -299,6 +327,10 @@ def test_the_wheel_gives_a_mesh_that_runs_functions(use: Use, tmp_path: Path) ->
     assert output_of(programs, "python", "-I", script, **connection) == "49 45\n"
     assert node.log().count("loaded the installed machine code") == 2
     assert_offers_both_architectures(daemon)
+    offered = tmp_path / "offered.tar.gz"
+    offered.write_bytes(daemon.anonymous.get("/join/machine-code/amd64").body)
+    succeed("tar", "-xzf", offered, cwd=tmp_path)
+    succeed("diff", "--recursive", "vcp-machine-code", "venv/lib/vcp/machine-code", cwd=tmp_path)
 
 
 def test_uvx_starts_the_coordinator(use: Use, tmp_path: Path) -> None:
