@@ -7,14 +7,76 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+defaults:
+  run:
+    shell: bash
 jobs:
   build:
     runs-on: ubuntu-24.04
-    container: rust:1.95-bookworm # Debian 12 with git, and rustup for the inference program
+    container:
+      image: rust:1.95-bookworm # Debian 12 with git, and rustup for the inference program
+      options: --init --privileged # The emulator and the tests mount file systems.
     steps:
       - uses: actions/checkout@v5
-      - run: scripts/release --all-interpreters
+      - name: Compare the tag with the version
+        if: github.event_name == 'push'
+        run: grep -F "version = \"${GITHUB_REF_NAME#v}\"" clients/python/pyproject.toml
+      - run: scripts/install-dependencies --all
+      - uses: mamba-org/setup-micromamba@v2 # The tests take glibc 2.34 from conda-forge.
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Emulate arm64, to compile its machine code
+        run: |
+          mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
+          printf %s ':arm64:M:18:\xb7\x00::/usr/bin/qemu-aarch64:' >/proc/sys/fs/binfmt_misc/register
+      - uses: actions/cache/restore@v5
+        id: cache
+        with:
+          path: ~/.cache
+          key: release-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: release-
+      # A job ends after six hours. The build stops sooner, so that a rerun can continue from the cache.
+      - run: timeout 5h scripts/release --all-interpreters
+      - uses: actions/cache/save@v5
+        if: failure() && steps.cache.outcome == 'success'
+        with:
+          path: ~/.cache
+          key: ${{ steps.cache.outputs.cache-primary-key }}
+      - name: Test the files, and accept no skipped test
+        run: |
+          ls build/dist/vcp-machine-code-arm64.tar.gz
+          /usr/bin/python3 -B -m pytest -ra tests/e2e/install/release_suite.py \
+            --bin-dir build/portable-amd64/bin --junit-xml build/release.xml
+          grep -q ' skipped="0"' build/release.xml
       - uses: actions/upload-artifact@v6
         with:
           name: release
           path: build/dist
+
+  # Only this job may write to the repository, and it runs nothing that the build has fetched.
+  publish:
+    if: github.event_name == 'push'
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+      - run: sha256sum --check --strict SHA256SUMS
+      - name: Attach the files to a release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          tag=$GITHUB_REF_NAME home=$GITHUB_SERVER_URL/$GH_REPO
+          # A tag that was made on GitHub's web page has a release already.
+          if gh release view "$tag"; then exec gh release upload "$tag" ./*; fi
+          gh release create "$tag" ./* --verify-tag --title "Ambient VCP ${tag#v}" --notes-file - <<END
+          Read [what is new]($home/blob/$tag/docs/release-notes.md) and [how to install it]($home/blob/$tag/docs/operating/installing.md). To try it, run this in a checkout:
+
+              scripts/quickstart --from $home/releases/download/$tag
+          END
