@@ -295,12 +295,13 @@ step_scipy() {
 }
 
 step_buckets() {
-  local server
+  local server status=0
   build release
   # The step `slow` runs these with MinIO.
   for server in seaweedfs garage; do
-    run_pytest "$python" "$root/tests/e2e/buckets" --s3 "$server"
+    run_pytest "$python" "$root/tests/e2e/buckets" --s3 "$server" || status=1
   done
+  return $status
 }
 
 step_surviving() {

@@ -208,7 +208,8 @@ def test_a_new_log_or_key_is_explained_and_never_offered(make_daemon, programs, 
 
     def change(flag):
         daemon.terminate()
-        assert programs.run("vcpd", "--data-dir", daemon.data_dir, flag).returncode == 0
+        done = programs.run("vcpd", "--data-dir", daemon.data_dir, *daemon.args, flag)
+        assert done.returncode == 0, done
         return daemon.start().anonymous.get("/log/key").body.decode().split()[-1]
 
     old = daemon.anonymous.get("/log/key").body.decode().strip()

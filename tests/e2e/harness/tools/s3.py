@@ -62,7 +62,9 @@ class S3Server:
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         try:
             self.configure()
-            eventually(self.stores, f"{self.name} stores an object", 120, 0.1)
+            # A new SeaweedFS serves its first bucket at once, but then creates no volume for 15 s.
+            eventually(lambda: self.stores("first-probe") and self.stores("second-probe"),
+                       f"{self.name} stores objects", 120, 0.1)
         except BaseException:
             self.stop()
             raise
@@ -73,12 +75,12 @@ class S3Server:
             self.process.kill()
             self.process.wait()
 
-    def stores(self) -> bool:
+    def stores(self, bucket: str) -> bool:
         assert self.process is not None
         assert self.process.poll() is None, (self.directory / "log").read_text()[-4000:]
         with contextlib.suppress(OSError, http.client.HTTPException):
-            self.request("PUT", "/ready")
-            return self.request("PUT", "/ready/probe", body=b"x")[0] == 200
+            self.request("PUT", f"/{bucket}")
+            return self.request("PUT", f"/{bucket}/probe", body=b"x")[0] == 200
         return False
 
     def new_bucket(self) -> "Bucket":
