@@ -1,9 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rest/streams/spool.hpp"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 
+#include <array>
+#include <cerrno>
+#include <cstddef>
 #include <string>
+#include <thread>
 
 #include "lib/store/directory.hpp"
 #include "vcp/base/random.hpp"
@@ -103,6 +112,31 @@ TEST_F(SpoolTest, LeavesNoNameInTheDirectory) {
   push(kMemory);
   push(kMebibyte);
   EXPECT_TRUE(std::filesystem::is_empty(directory_.path()));
+}
+
+/// Makes O_TMPFILE fail in the calling thread, as it does on NFS.
+void refuse_unnamed_files() {
+  auto rules = std::to_array<sock_filter>({
+      {BPF_LD | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+      {BPF_JMP | BPF_JEQ, 0, 3, SYS_openat},
+      {BPF_LD | BPF_ABS, 0, 0, offsetof(seccomp_data, args[2])},
+      {BPF_JMP | BPF_JSET, 0, 1, O_TMPFILE & ~O_DIRECTORY},
+      {BPF_RET, 0, 0, SECCOMP_RET_ERRNO | EOPNOTSUPP},
+      {BPF_RET, 0, 0, SECCOMP_RET_ALLOW},
+  });
+  const sock_fprog program{.len = rules.size(), .filter = rules.data()};
+  ASSERT_EQ(::prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L), 0);
+  ASSERT_EQ(::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program), 0);
+}
+
+TEST_F(SpoolTest, WorksOnAFileSystemWithoutUnnamedFiles) {
+  std::thread([this] {
+    refuse_unnamed_files();
+    ASSERT_FALSE(File::open(directory_.path(), O_RDWR | O_TMPFILE).has_value());
+    push(kMemory + kMebibyte);
+  }).join();
+  EXPECT_TRUE(std::filesystem::is_empty(directory_.path()));
+  expect_all_in_order();
 }
 
 TEST(Spool, ReportsThatItCannotMakeAFile) {

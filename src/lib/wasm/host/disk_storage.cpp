@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <fcntl.h>
-#include <fmt/format.h>
-#include <unistd.h>
-
-#include <atomic>
-#include <chrono>
 #include <utility>
 
 #include "files/storage.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/system/unnamed_file.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
@@ -31,18 +26,6 @@ class DiskFile final : public BackingFile {
  private:
   File file_;
 };
-
-Result<File> create_unnamed_file(const std::filesystem::path& directory) {
-  if (auto file = File::open(directory, O_RDWR | O_TMPFILE)) return file;
-  // Some file systems, such as NFS, need a name at first. A kill can then leave an empty file.
-  static std::atomic<std::uint64_t> created = 0;
-  const std::filesystem::path path =
-      directory / fmt::format(".written-{}-{}-{}", ::getpid(), ++created,
-                              std::chrono::steady_clock::now().time_since_epoch().count());
-  VCP_TRY_ASSIGN(auto file, File::open(path, O_RDWR | O_CREAT | O_EXCL));
-  ::unlink(path.c_str());
-  return file;
-}
 
 }  // namespace
 

@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/file.hpp"
 
 namespace vcp::rest {
 
@@ -15,9 +17,6 @@ namespace vcp::rest {
 class Spool {
  public:
   explicit Spool(std::filesystem::path directory) : directory_(std::move(directory)) {}
-  ~Spool();
-  Spool(const Spool&) = delete;
-  Spool& operator=(const Spool&) = delete;
 
   /// Appends bytes to the queue. Fails with `no_space` if the file is full.
   [[nodiscard]] Result<> push(std::string_view bytes);
@@ -37,7 +36,7 @@ class Spool {
 
   std::filesystem::path directory_;
   std::string memory_;  ///< precedes the bytes in the file
-  int file_ = -1;
+  std::optional<File> file_;
   std::uint64_t read_ = 0;
   std::uint64_t written_ = 0;
 };
