@@ -19,6 +19,8 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 
+include(Arithmetic) # This must come before any compile option is added.
+
 # Objects are the same in whatever folder they were built, so that a second checkout finds what the
 # first one compiled. A debugger finds the sources when it is started in the root of the checkout.
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
@@ -66,6 +68,15 @@ else()
     add_compile_options(
       "$<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2>")
   endif()
+endif()
+
+option(VCP_COVERAGE "Count the lines that run, in the build's folder `profiles`; needs Clang" OFF)
+if(VCP_COVERAGE)
+  # Black-box tests kill their programs, so the counters are mapped to the file (%c) instead of being
+  # written at the exit. All processes of one program share that file (%m).
+  add_compile_options("-fprofile-instr-generate=${PROJECT_BINARY_DIR}/profiles/%m%c.profraw"
+                      -fcoverage-mapping -fprofile-update=atomic -mllvm=-runtime-counter-relocation)
+  add_link_options(-fprofile-instr-generate)
 endif()
 
 if(CMAKE_UNITY_BUILD)

@@ -15,7 +15,9 @@ namespace beast_http = boost::beast::http;
 
 std::string_view std_view(boost::beast::string_view view) { return {view.data(), view.size()}; }
 
-bool is_control(char c) { return (c >= '\0' && c < ' ' && c != '\t') || c == '\x7f'; }
+bool is_control(char c) {
+  return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f';
+}
 
 }  // namespace
 

@@ -2,6 +2,8 @@
 // Tells launchers and autoscalers how many threads the tasks could use.
 #include "demand.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <map>
 #include <ranges>
