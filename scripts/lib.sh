@@ -66,6 +66,15 @@ reconfigure() {
   (cd "$root" && cmake --preset "$1" "${options[@]}")
 }
 
+# Prints docker or podman, whichever works first, and fails if neither does.
+container_engine() {
+  local program
+  for program in docker podman; do
+    "$program" info >/dev/null 2>&1 && echo "$program" && return
+  done
+  return 1
+}
+
 # is_debian CODENAMES: whether this is one of these releases, which "|" separates.
 is_debian() {
   grep -qsxE "VERSION_CODENAME=($1)" /etc/os-release

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Two coordinators that share a database, and two nodes. `scripts/compose up` makes the packages that
 # the images install, and starts all of it; see docs/operating/postgresql.md.
-name: ambient-vcp
+# Only one service names each image, because concurrent builds of one tag fail.
 
 x-vcpd: &vcpd
-  image: vcpd
   build:
     context: ../../build/release
     dockerfile: ../../deploy/containers/vcpd.Dockerfile
@@ -22,7 +21,6 @@ x-database: &database
   VCP_BEHIND_PROXY: "true" # connections are not encrypted, and stay on this machine
 
 x-node: &node
-  image: vcp-node
   build:
     context: ../../build/release
     dockerfile: ../../deploy/containers/vcp-node.Dockerfile
@@ -36,7 +34,7 @@ x-mesh: &mesh
 
 services:
   database:
-    image: postgres:15
+    image: docker.io/library/postgres:15
     restart: unless-stopped
     environment:
       POSTGRES_USER: vcp
@@ -62,6 +60,7 @@ services:
 
   vcpd-a:
     <<: *coordinator
+    image: vcpd
     environment: {<<: *database, VCP_URL: "http://vcpd-a:8080"}
     ports: ["127.0.0.1:8080:8080"]
     volumes: ["vcpd-a:/var/lib/vcpd"]
@@ -93,6 +92,7 @@ services:
 
   node-1:
     <<: *node
+    image: vcp-node
     environment: {<<: *mesh, VCP_NODE_ID: node-1}
     volumes: ["node-1:/var/lib/vcp-node", "token:/token:ro"]
 
