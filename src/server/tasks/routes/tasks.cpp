@@ -324,6 +324,7 @@ void add_task_endpoints(Endpoints& endpoints) {
                  .summary = "A task's raw input",
                  .parameters = {kTaskId},
                  .success = {.media_type = kBytes, .ranges = true},
+                 .errors = {409},
                  .handler = get_input});
 
   define_task_schemas(endpoints);
