@@ -2,7 +2,6 @@
 """Automatic TLS: the server's certificates, and the clients that trust its authority by
 fingerprint."""
 
-import os
 import socket
 import ssl
 import subprocess
@@ -29,6 +28,7 @@ from harness.authority import (
     with_auto_tls,
 )
 from harness.expect import ok, problem
+from harness.fakes.clock import ShiftedClock
 from harness.identity import Identity
 from harness.programs import Daemon, NodeAgent, Programs
 from harness.wait import eventually
@@ -38,7 +38,6 @@ Connect = Callable[..., subprocess.CompletedProcess[bytes]]
 
 COORDINATOR_NAME = "coordinator.vcp.invalid"
 OTHER_FINGERPRINT = "sha256:" + "ab" * 32
-DAY = 24 * 3600
 PYTHON_CLIENT = """
 import ambient_vcp
 ambient_vcp.net.transport.SOON = ()  # Fail at the first attempt.
@@ -91,32 +90,6 @@ def refusal(
         return log.read_text()
 
     return run
-
-
-@pytest.fixture(scope="module")
-def clock_library(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    library = tmp_path_factory.mktemp("clock") / "shifted_clock.so"
-    source = Path(modules.__file__).with_name("shifted_clock.c")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
-    return library
-
-
-class ShiftedClock:
-    """The wall clock of the programs that run with `variables`."""
-
-    def __init__(self, library: Path, directory: Path) -> None:
-        self._link = directory / "clock"
-        sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-        self.variables = {
-            "LD_PRELOAD": str(library),
-            "SHIFTED_CLOCK": str(self._link),
-            "ASAN_OPTIONS": sanitizer,
-        }
-
-    def shift(self, days: int) -> None:
-        fresh = self._link.with_suffix(".new")
-        fresh.symlink_to(str(days * DAY))
-        fresh.replace(self._link)
 
 
 @contextmanager
@@ -243,9 +216,9 @@ def test_a_new_address_needs_no_restart(make_daemon: MakeDaemon, tmp_path: Path)
 
 
 def test_the_certificate_follows_the_servers_clock(
-    make_daemon: MakeDaemon, clock_library: Path, tmp_path: Path
+    make_daemon: MakeDaemon, tmp_path: Path
 ) -> None:
-    clock = ShiftedClock(clock_library, tmp_path)
+    clock = ShiftedClock(tmp_path)
     daemon = with_auto_tls(make_daemon, env=clock.variables).start()
     first = served_certificate(daemon)
     clock.shift(days=31)
@@ -259,9 +232,9 @@ def test_the_certificate_follows_the_servers_clock(
 
 
 def test_a_start_keeps_only_a_certificate_that_suits_the_clock(
-    make_daemon: MakeDaemon, clock_library: Path, tmp_path: Path
+    make_daemon: MakeDaemon, tmp_path: Path
 ) -> None:
-    clock = ShiftedClock(clock_library, tmp_path)
+    clock = ShiftedClock(tmp_path)
     clock.shift(days=-40)
     daemon = with_auto_tls(make_daemon, env=clock.variables).start()
     for days, is_kept in [(-20, True), (0, False), (-20, False)]:
@@ -412,12 +385,11 @@ def test_a_token_that_is_cut_off_is_named(
 def test_a_clock_that_is_off_by_a_year_is_named(
     server: Daemon,
     refusal: Callable[..., str],
-    clock_library: Path,
     tmp_path: Path,
     days: int,
     verdict: str,
 ) -> None:
-    clock = ShiftedClock(clock_library, tmp_path)
+    clock = ShiftedClock(tmp_path)
     clock.shift(days)
     said = refusal(server.url, server.admin_token, **clock.variables)
     assert f"{verdict}, by this machine's clock, which shows 20" in said

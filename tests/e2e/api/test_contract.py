@@ -3,8 +3,10 @@
 
 import gzip
 import json
+import re
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -21,10 +23,43 @@ CORRECTED = {
 }
 
 
+@pytest.fixture(scope="module")
+def today(programs, server):
+    return offered(programs, server)
+
+
 @pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.name.removesuffix(".json.gz"))
-def test_what_a_release_offered_is_still_there(programs, server, release):
+def test_what_a_release_offered_is_still_there(today, release):
     old = json.loads(gzip.decompress(release.read_bytes()))
-    assert set(broken_promises(old, offered(programs, server))) - CORRECTED == set()
+    assert set(broken_promises(old, today)) - CORRECTED == set()
+
+
+def earlier_releases() -> list[str]:
+    """Returns the releases in the release notes, except the one that is being developed."""
+    package = tomllib.loads((ROOT / "clients/python/pyproject.toml").read_text())
+    notes = (ROOT / "docs/release-notes.md").read_text()
+    releases = re.findall(r"^## (\d+\.\d+\.\d+)", notes, re.MULTILINE)
+    assert "0.1.0" in releases, "the headings of the release notes have changed"
+    return [release for release in releases if release != package["project"]["version"]]
+
+
+def is_in_history(commit: str) -> bool:
+    git = ["git", "-C", ROOT, "-c", f"safe.directory={ROOT}"]
+    return subprocess.run([*git, "merge-base", "--is-ancestor", commit, "HEAD"],
+                          capture_output=True, timeout=60, check=False).returncode == 0
+
+
+@pytest.mark.parametrize("release", earlier_releases())
+def test_an_earlier_release_has_its_contract_store_and_commit(release: str) -> None:
+    tests = ROOT / "tests/e2e"
+    advice = "see 'Make a release' in docs/internals/contributing.md"
+    assert tests / f"contract/{release}.json.gz" in RELEASES, f"no contract; {advice}"
+    stores = [tests / f"stores/{release}.tar.gz", tests / f"stores/meshes/{release}.tar.xz"]
+    assert any(store.exists() for store in stores), f"no store; {advice}"
+    commits = tomllib.loads((tests / "contract/commits.toml").read_text())
+    assert re.fullmatch("[0-9a-f]{40}", commits.get(release, "")), f"no commit; {advice}"
+    if is_in_history(commits["0.1.0"]):  # Archives and shallow clones lack the history.
+        assert is_in_history(commits[release])
 
 
 def test_the_response_types_of_vcp_and_the_page_are_up_to_date(programs, tmp_path):

@@ -10,7 +10,9 @@ import json
 import sys
 import tarfile
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
@@ -55,6 +57,24 @@ def answers(daemon):
         if found[path]["status"] == "completed":
             found[f"{path}/receipt"] = ok(daemon.admin.get(f"{path}/receipt"))
     return found
+
+
+def losses(before: Any, now: Any, where: str, volatile: set[str]) -> Iterator[str]:
+    """Yields a line for each member of `before` that `now` lacks or has with another value.
+
+    Members named in `volatile` need only exist.
+    """
+    if isinstance(before, dict) and isinstance(now, dict):
+        for name, value in before.items():
+            if name not in now:
+                yield f"{where}.{name} is gone"
+            elif name not in volatile:
+                yield from losses(value, now[name], f"{where}.{name}", volatile)
+    elif isinstance(before, list) and isinstance(now, list) and len(before) == len(now):
+        for index, value in enumerate(before):
+            yield from losses(value, now[index], f"{where}[{index}]", volatile)
+    elif now != before:
+        yield f"{where} is {now!r:.200}, but was {before!r:.200}"
 
 
 def make(bin_dir, archive):

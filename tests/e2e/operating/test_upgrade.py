@@ -12,7 +12,7 @@ import pytest
 
 from harness import tasks
 from harness.expect import ok, output_of
-from harness.stores import BLOB, answers
+from harness.stores import BLOB, answers, losses
 from harness.wait import eventually
 
 STORES = sorted((Path(__file__).parents[1] / "stores").glob("*.tar.gz"))
@@ -32,24 +32,13 @@ def store(request, tmp_path):
     return tmp_path / "data", json.loads((tmp_path / "data" / "answers.json").read_text())
 
 
-def assert_kept(before, now, where):
-    """Asserts that `now` has all members of `before`, with the same values. It may have more."""
-    if isinstance(before, dict):
-        for name, value in before.items():
-            assert name in now, f"{where}.{name} is gone"
-            if name not in VOLATILE:
-                assert_kept(value, now[name], f"{where}.{name}")
-    elif isinstance(before, list):
-        assert len(now) == len(before), where
-        for index, value in enumerate(before):
-            assert_kept(value, now[index], f"{where}[{index}]")
-    else:
-        assert now == before, where
+def assert_kept(before, now):
+    assert list(losses(before, now, "", VOLATILE)) == []
 
 
 def test_everything_is_there(start_daemon, store):
     data_dir, before = store
-    assert_kept(before, answers(start_daemon(data_dir=data_dir, args=KEEP)), "")
+    assert_kept(before, answers(start_daemon(data_dir=data_dir, args=KEEP)))
 
 
 def test_what_was_under_way_goes_on(start_daemon, start_node, store):
@@ -86,7 +75,7 @@ def test_a_backup_of_it_has_everything(start_daemon, programs, store, tmp_path):
         if path.endswith("/receipt"):
             assert restored[path]["receipt"] == answer["receipt"]
             restored[path] = answer  # Its evidence is from a different log.
-    assert_kept(before, restored, "")
+    assert_kept(before, restored)
 
 
 def test_a_start_that_is_killed_at_any_moment_leaves_a_store_that_opens(make_daemon, store):
@@ -97,4 +86,4 @@ def test_a_start_that_is_killed_at_any_moment_leaves_a_store_that_opens(make_dae
         daemon.launch_only()
         time.sleep(moments.uniform(0, 0.15))
         daemon.kill()
-    assert_kept(before, answers(make_daemon(data_dir=data_dir, args=KEEP).start()), "")
+    assert_kept(before, answers(make_daemon(data_dir=data_dir, args=KEEP).start()))
