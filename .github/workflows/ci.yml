@@ -5,21 +5,47 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
+    inputs:
+      long:
+        description: Run the steps of scripts/test --long
+        type: boolean
 permissions:
   contents: read
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
     container:
       image: rust:1.95-bookworm # Debian 12 with git, and rustup for the inference program
       options: --init --privileged --shm-size=2g # Tests boot systemd, mount disks and run browsers.
+    env:
+      CACHE: ${{ inputs.long && 'long' || 'ci' }}
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # A test looks up the commits of earlier releases.
+      - uses: mamba-org/setup-micromamba@v2 # The tests install S3 servers from conda-forge.
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       # A run with an empty cache cannot finish every step; the next one continues.
-      - uses: actions/cache@v5
+      - uses: actions/cache/restore@v5
+        id: cache
         with:
           path: ~/.cache
-          key: ci-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: ci-
-      - run: .ci/run
+          key: ${{ env.CACHE }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: |
+            ${{ env.CACHE }}-
+            ci-
+      - run: ${{ inputs.long && 'scripts/test --long --minutes 300' || '.ci/run' }}
+        # GitHub ends a job after 360 minutes, and the cache must be saved before that.
+        timeout-minutes: ${{ inputs.long && 330 || 120 }}
+      - name: Show the age of each verdict
+        if: ${{ !cancelled() }}
+        shell: bash
+        run: sed 's/^/    /' <(scripts/test --verdicts) | tee -a "$GITHUB_STEP_SUMMARY"
+      - uses: actions/cache/save@v5
+        if: ${{ !cancelled() && steps.cache.outcome == 'success' }}
+        with:
+          path: ~/.cache
+          key: ${{ steps.cache.outputs.cache-primary-key }}
