@@ -120,3 +120,16 @@ def test_the_step_with_the_oldest_verdict_runs_first(run_steps):
 def test_a_step_that_never_finishes_leaves_the_others_their_turn(run_steps):
     run_steps("time_passes; sleep 600")
     assert titles("Passed", run_steps("time_passes; sleep 600")[1]) == ["Build", "Second"]
+
+
+def test_the_last_verdict_is_shown_with_its_age(run_steps, tmp_path):
+    def shown():
+        return run_steps("true", "--verdicts")[1][1].split()
+
+    assert shown() == ["build", "none", "-", "-"]
+    run_steps("true")
+    last = tmp_path / "cache/ambient-vcp/verdicts/last/build"
+    os.utime(last, (0, last.stat().st_mtime - 50 * 3600))
+    assert shown() == ["build", "passed", "-", "2", "d", "2", "h"]
+    run_steps("true", build="false")
+    assert shown() == ["build", "failed", "-", "0", "d", "0", "h"]
