@@ -11,8 +11,7 @@ if(CMAKE_CROSSCOMPILING)
   list(APPEND CMAKE_PREFIX_PATH /usr/lib/x86_64-linux-gnu/cmake)
   list(APPEND CMAKE_LIBRARY_PATH /usr/lib/x86_64-linux-gnu)
   set(CURL_INCLUDE_DIR "${_archives}/include" CACHE PATH "")
-  # Characters and floating-point expressions behave as on amd64, where most tests run.
-  add_compile_options("-idirafter${_archives}/include" -fsigned-char -ffp-contract=off -Wno-psabi)
+  add_compile_options("-idirafter${_archives}/include" -Wno-psabi)
 endif()
 
 # _vcp_replace(TARGET NAME...): makes an imported target link libNAME.a and the archives it needs.
