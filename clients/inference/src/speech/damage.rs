@@ -4,6 +4,8 @@
 use symphonia::core::checksum::Crc32;
 use symphonia::core::io::Monitor;
 
+use super::mp4::wide_offsets;
+
 /// Returns whether further pages follow a damaged one. symphonia skips such a page silently.
 pub fn has_damaged_ogg_page(mut rest: &[u8]) -> bool {
     while let Some(after) = after_ogg_page(rest) {
@@ -24,7 +26,7 @@ fn after_ogg_page(bytes: &[u8]) -> Option<&[u8]> {
     (crc.crc() == u32::from_le_bytes(*checksum)).then_some(after)
 }
 
-/// Returns whether an MP4 file's table of chunks points beyond 2 GiB, which no input reaches. With
+/// Returns whether an MP4 file's index points beyond 2 GiB, which no input reaches. With
 /// 32-bit addresses, symphonia would panic there.
 pub fn has_impossible_mp4_offset(file: &[u8]) -> bool {
     let is_bad_table = |bytes: &[u8]| {
@@ -38,6 +40,7 @@ pub fn has_impossible_mp4_offset(file: &[u8]) -> bool {
         is_table && offsets.iter().take(count as usize).any(|it| it[0] >= 0x80)
     };
     (0..file.len()).any(|start| is_bad_table(&file[start..]))
+        || wide_offsets(file).any(|it| it >= 1 << 31)
 }
 
 #[cfg(test)]

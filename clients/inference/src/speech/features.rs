@@ -9,6 +9,7 @@ use rustfft::num_complex::Complex;
 use rustfft::{Fft, FftPlanner};
 use serde_json::json;
 
+use super::edits::Timeline;
 use super::recording::Recording;
 use super::resample::{RATE, Resampled};
 use crate::model::settings::Settings;
@@ -89,6 +90,7 @@ impl Extractor {
             frames,
             seconds: recording.seconds(),
             flaw: recording.flaw(),
+            timeline: recording.into_timeline(),
             floor: logarithm(loudest) - 8.0,
             spectra: Spectra::new(self, file)?,
             start: 0,
@@ -201,6 +203,7 @@ pub struct Features<'a> {
     pub seconds: f64,
     /// A warning about the file, if it has a flaw.
     pub flaw: Option<String>,
+    pub timeline: Timeline,
     floor: f32,
     spectra: Spectra<'a>,
     /// The powers from the frame `start` on, as far as they are computed.

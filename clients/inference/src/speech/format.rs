@@ -13,6 +13,7 @@ use symphonia::default::formats::{
 };
 
 use super::damage::has_impossible_mp4_offset;
+use super::mp4::has_misread_flags;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Format {
@@ -46,6 +47,11 @@ impl Format {
     }
 
     pub fn reader<'a>(self, file: &'a [u8]) -> Result<Box<dyn FormatReader + 'a>, Error> {
+        // symphonia would take an ID3 tag of version 1 for a part of the last frame, and drop both.
+        let file = match file.split_last_chunk::<128>() {
+            Some((audio, [b'T', b'A', b'G', ..])) if self == Self::Flac => audio,
+            _ => file,
+        };
         // In a source that it could seek in, symphonia would guess the length of an MP3 file
         // without a header, and drop whatever follows.
         let stream = |start: &'a [u8]| {
@@ -65,6 +71,9 @@ impl Format {
             Self::Mp4 if has_impossible_mp4_offset(file) => {
                 return Err(Error::DecodeError("its index points beyond its end"));
             }
+            Self::Mp4 if has_misread_flags(file) => {
+                return Err(Error::Unsupported("the priority of a sample"));
+            }
             Self::Mp4 => Box::new(IsoMp4Reader::try_new(seekable(), options)?),
             Self::Ogg => Box::new(OggReader::try_new(seekable(), options)?),
             // The outer length is often wrong, and adds nothing to that of the data. This one
@@ -72,6 +81,13 @@ impl Format {
             Self::Wav => Box::new(WavReader::try_new(stream(b"RIFF\xff\xff\xff\xff"), options)?),
         })
     }
+}
+
+/// Returns whether a WAV file announces just about 2 or 4 GiB of samples, as programs such as SoX
+/// and LAME do when they cannot go back to write the true size.
+pub fn is_piped_wav(file: &[u8]) -> bool {
+    let size = file.windows(8).find_map(|header| header.strip_prefix(b"data"));
+    matches!(size, Some([_, _, 0xff, 0x7f | 0xff] | [0, 0, 0, 0x80]))
 }
 
 /// Skips ID3 tags of version 2, and the zeros that may follow them.

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The command `transcribe`, which turns speech into text with Whisper.
 
+mod clock;
 mod config;
 mod damage;
+mod edits;
 mod features;
 mod format;
 mod languages;
+mod matroska;
+mod mp4;
+#[cfg(test)]
+mod mutants;
 mod network;
 mod prompt;
 mod recording;
@@ -13,6 +19,8 @@ mod resample;
 mod search;
 mod silence;
 mod timestamps;
+
+use std::ops::Range;
 
 use anyhow::{Context, Result, bail, ensure};
 use lexopt::{Arg, Parser, ValueExt};
@@ -86,13 +94,16 @@ impl Transcriber {
         let found =
             self.search.run(network, &mut features, silence::no_speech_token(&self.tokenizer))?;
 
-        let seconds = (features.seconds * 1000.0).round() / 1000.0;
+        let rounded = |seconds: f64| (seconds * 1000.0).round() / 1000.0;
         // The model cannot tell the end of the audio from the silence that fills its window.
-        let time = |frame: usize| seconds.min(frame as f64 / FRAMES_PER_SECOND as f64);
+        let heard = |frame: usize| features.seconds.min(frame as f64 / FRAMES_PER_SECOND as f64);
+        let time = |frame: usize| rounded(features.timeline.start(heard(frame)));
         let (mut segments, mut tokens) = (Vec::new(), Vec::new());
         for segment in found.segments {
             let text = self.text_of(&segment.tokens)?;
-            let (start, end) = (time(segment.frames.start), time(segment.frames.end));
+            let Range { start, end } = segment.frames;
+            let before_pause = rounded(features.timeline.end(heard(end)));
+            let (start, end) = (time(start), if start < end { before_pause } else { time(end) });
             if !text.is_empty() {
                 segments.push(json!({"start": start, "end": end, "text": text}));
             }
@@ -106,7 +117,7 @@ impl Transcriber {
         let result = json!({
             "text": self.text_of(&tokens)?,
             "language": found.language,
-            "seconds": seconds,
+            "seconds": rounded(features.timeline.end(features.seconds)),
             "segments": segments,
         });
         let warning = (!warnings.is_empty()).then(|| warnings.join("; "));

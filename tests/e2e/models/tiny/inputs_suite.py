@@ -1,42 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 """Ordinary recordings, photos and texts give the results that their users expect."""
 
-import io
 import json
 import random
 import re
 from collections.abc import Callable
 from pathlib import Path
 
-import av
 import numpy as np
 import pytest
 
 from harness.tools.inference import Infer, Item, Outcome
 
 from . import TinyJob, images, speech, texts, write_json
+from .recordings import SAMPLES, SECONDS, WAV, encoded
 
 Hear = Callable[..., list[Outcome]]
-SECONDS = 4
-WAV = speech.sound(SECONDS)
-SAMPLES = np.frombuffer(WAV[44:], "<i2")
 # These are FFmpeg's names for a container and a codec. "ipod" is M4A.
 LOSSLESS = ["ipod/alac", "ogg/flac", "matroska/flac", "aiff/pcm_s16be", "caf/pcm_s16le"]
 LOSSY = ["ipod/aac", "adts/aac", "ogg/vorbis", "webm/vorbis", "mp2/mp2", "wav/adpcm_ms"]
-
-
-def encoded(kind: str, samples: np.ndarray = SAMPLES, *, has_video: bool = False) -> bytes:
-    file, (container, codec) = io.BytesIO(), kind.split("/")
-    with av.open(file, "w", container, options={"fflags": "+bitexact"}) as output:
-        video = output.add_stream("mpeg4", 1, width=16, height=16) if has_video else None
-        layout = "stereo" if codec == "vorbis" else "mono"
-        audio = output.add_stream(codec, 16000, {"strict": "experimental"}, layout=layout)
-        if video:
-            output.mux([*video.encode(av.VideoFrame(16, 16)), *video.encode()])
-        frame = av.AudioFrame.from_ndarray(samples[None], "s16", "mono")
-        frame.sample_rate, frame.pts = 16000, 0
-        output.mux([*audio.encode(frame), *audio.encode()])
-    return file.getvalue()
 
 
 @pytest.fixture
@@ -46,7 +28,7 @@ def hear(infer: Infer, tmp_path: Path) -> Hear:
 
 
 def test_lossless_formats_give_the_result_of_wav(hear: Hear) -> None:
-    expected, *others = hear(WAV, *map(encoded, LOSSLESS), encoded("mp4/alac", has_video=True))
+    expected, *others = hear(WAV, *map(encoded, LOSSLESS), encoded("mp4/alac", video_seconds=1))
     assert expected.json()["text"] and others == [expected] * len(others)
 
 
