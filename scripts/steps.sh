@@ -35,7 +35,7 @@ declare -A titles=(
   [cmake]='A plain CMake build without optional libraries'
   [suites]="WebAssembly's own test suites"
   [browsers]='The sandbox in Chromium and Firefox'
-  [peers]='Proofs compared with snarkjs, arkworks and gnark'
+  [peers]='Proofs compared with snarkjs, ZoKrates, arkworks and gnark'
   [calls]='Python calls compared with Dask and Ray'
   [science]='numpy and pandas in the sandbox, beside the native ones'
   [scipy]='Python 3.13, SciPy and scikit-learn in the sandbox, with their own test suites'
@@ -238,7 +238,7 @@ step_browsers() {
 
 step_peers() {
   local peer
-  for peer in snarkjs proofs setups arkworks gnark; do
+  for peer in snarkjs proofs setups zokrates arkworks gnark; do
     say "  $peer"
     if [ $peer = gnark ] && ! has_go_for "$root/tests/lib/zk/peers/gnark"; then
       echo 'Skipped: gnark: no recent Go'
@@ -362,7 +362,7 @@ run_model_suites() {
 step_inference() {
   build release
   "$root/clients/inference/check"
-  run_model_suites "$root"/tests/e2e/models/{tiny,tiny/inputs,tiny/numbers}_suite.py
+  run_model_suites "$root"/tests/e2e/models/{tiny,tiny/inputs,tiny/numbers,tiny/recordings}_suite.py
 }
 
 step_models() {
