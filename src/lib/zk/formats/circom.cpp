@@ -162,9 +162,12 @@ Result<std::string_view> view_wtns(std::string_view file) {
   const std::string_view values = in.take(in.remaining());
   VCP_TRY(in.finish());
   for (std::size_t i = 0; i < count; ++i) {
-    const auto value = Fr::from_le(values.substr(i * kNumberBytes, kNumberBytes));
-    if (!value) return fail(Code::invalid, "section 2 has a number that is not below r");
-    if (i == 0 && *value != Fr(1)) {
+    Limbs value;
+    std::memcpy(value.data(), &values[i * kNumberBytes], kNumberBytes);
+    if (!less(value, ScalarPrime::kModulus)) {
+      return fail(Code::invalid, "section 2 has a number that is not below r");
+    }
+    if (i == 0 && value != Limbs{1, 0, 0, 0}) {
       return fail(Code::invalid, "section 2 does not begin with the value 1");
     }
   }

@@ -13,13 +13,15 @@
 
 namespace vcp::zk {
 
-/// Implements KeyProver for the instruction set `Isa`, using the same equations as snarkjs:
+/// Implements KeyProver for the instruction set `Isa`. It first computes a proof without
+/// randomness,
 ///
-///   A = α + Σ wᵢAᵢ + rδ,   B = β + Σ wᵢBᵢ + sδ,
-///   C = Σ wᵢCᵢ + Σ hⱼHⱼ + sA + rB − rsδ, in G1,
+///   A = α + Σ wᵢAᵢ,   B = β + Σ wᵢBᵢ,   C = Σ wᵢCᵢ + Σ hⱼHⱼ,
 ///
 /// where hⱼ is a·b − c evaluated at σω^j, with σ² = ω. Here a, b and c are the lowest-degree
-/// polynomials whose values at the powers of ω are Σ Aᵢwᵢ, Σ Bᵢwᵢ and their product.
+/// polynomials whose values at the powers of ω are Σ Aᵢwᵢ, Σ Bᵢwᵢ and their product. It returns
+/// (A/r, r(B + sδ), C + sA), which hides the witness as well as Groth's blinding does, but needs no
+/// second sum for B in G1. docs/internals/groth16.md has the argument.
 template <class Isa>
 class KeyProverOn final : public KeyProver {
  public:
@@ -50,17 +52,15 @@ class KeyProverOn final : public KeyProver {
     const std::string_view secret = witness.substr((key_.public_signals + 1) * sizeof(Limbs));
     const auto sum_c = sum(in_g1, key_.c, secret);
     const auto sum_a = sum(in_g1, key_.a, witness);
-    const auto sum_b1 = sum(in_g1, key_.b1, witness);
-    const auto sum_b2 = sum(in_g2, key_.b2, witness);
+    const auto sum_b = sum(in_g2, key_.b2, witness);
 
     const auto& [r, s] = blinding;
-    const Point delta(key_.delta);
-    const TwistPoint delta2(key_.verifying.delta);
-    const auto a = (sum_a + Point(key_.verifying.alpha) + multiply(r, delta)).affine();
-    const auto b1 = (sum_b1 + Point(key_.beta) + multiply(s, delta)).affine();
-    const auto b2 = sum_b2 + TwistPoint(key_.verifying.beta) + multiply(s, delta2);
-    const auto c = sum_c + sum_h + multiply(s, a) + multiply(r, b1) + -multiply(r * s, delta);
-    return {.a = to_public(a), .b = to_public(b2.affine()), .c = to_public(c.affine())};
+    const TwistPoint delta(key_.verifying.delta);
+    const auto a = (sum_a + Point(key_.verifying.alpha)).affine();
+    const auto b = (sum_b + TwistPoint(key_.verifying.beta) + multiply(s, delta)).affine();
+    return {.a = to_public(multiply(r.inverse(), a).affine()),
+            .b = to_public(multiply(r, b).affine()),
+            .c = to_public((sum_c + sum_h + multiply(s, a)).affine())};
   }
 
  private:

@@ -94,6 +94,17 @@ TYPED_TEST(MultiExponentiation, CancelsOppositePoints) {
   EXPECT_TRUE(this->terms.agrees());
 }
 
+TYPED_TEST(MultiExponentiation, AgreesIfPointsAndScalarsOftenRepeat) {
+  const auto point = this->point();
+  const std::array points = {point, -point, this->point(), this->infinity()};
+  for (int round = 0; round < 100; ++round) {
+    Terms<typename TypeParam::E> some;
+    for (int i = 0; i < round % 12; ++i)
+      some.add(points[this->random.below(4)], Fr(this->random.below(6)));
+    ASSERT_TRUE(some.agrees()) << round;
+  }
+}
+
 TYPED_TEST(MultiExponentiation, SkipsInfinity) {
   for (int i = 0; i < 10; ++i) {
     this->terms.add(this->infinity(), sample<Fr>(this->random));
@@ -105,6 +116,32 @@ TYPED_TEST(MultiExponentiation, SkipsInfinity) {
 TYPED_TEST(MultiExponentiation, OnThreadsIsTheSame) {
   for (int i = 0; i < 50; ++i) this->terms.add(this->point(), sample<Fr>(this->random));
   for (const unsigned threads : {2U, 3U, 40U}) EXPECT_TRUE(this->terms.agrees(threads)) << threads;
+}
+
+TYPED_TEST(MultiExponentiation, TakesScalarsOfEveryLength) {
+  const auto point = this->point();
+  Fr power(1);
+  for (int bits = 0; bits < 254; ++bits, power = power + power) {
+    if (bits > 20 && bits % 63 > 2) continue;
+    this->terms.add(point, power - Fr(1));
+    ASSERT_TRUE(this->terms.agrees()) << bits;
+  }
+}
+
+// With few distinct points, rows and columns of buckets meet doublings and cancellations.
+TYPED_TEST(MultiExponentiation, ReducesTheBucketsOfEveryWidth) {
+  using E = typename TypeParam::E;
+  const std::array points = {this->point(), this->point()};
+  for (unsigned width = 2; width <= 16; ++width) {
+    const std::uint64_t last = std::uint64_t{1} << (width - 1);
+    Terms<E> some;
+    some.add(points[0], Fr(last));
+    for (int i = 0; i < 200; ++i) {
+      some.add(i % 3 == 0 ? -points[i % 2] : points[i % 2], Fr(this->random.below(last)));
+    }
+    const auto sums = Msm<E>(some.points, some.scalars).window_sums(SignedDigits(width, 1), 1);
+    EXPECT_TRUE(sums.at(0).equals(some.expected)) << width;
+  }
 }
 
 // The points are i·P, so that the sum is known without as many multiplications.
