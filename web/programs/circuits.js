@@ -31,9 +31,11 @@ const kFormats = {
   snarkjs: "snarkjs",
   gnark: "gnark",
   arkworks: "arkworks",
+  zokrates: "ZoKrates",
   risc0: "RISC Zero",
   sp1: "SP1",
 };
+const kHashes = { "": "default", keccak256: "Keccak-256, as for Solidity", sha256: "SHA-256" };
 /**
  * The members in which each zkVM has a program's id and its public bytes.
  * @type {Record<string, {id: string, bytes: string} | undefined>}
@@ -64,10 +66,41 @@ export const developmentWarning = (subject) =>
   subject.unsafe_development_key &&
   make("p", { class: "warning" }, "Unsafe development key: anyone can forge its proofs.");
 
+/** @param {string} format */
+const hasJsonFiles = (format) => format === "snarkjs" || format === "zokrates";
+
+/**
+ * Returns whether the file begins as a binary witness of gnark: with the counts of its public
+ * values, of its secret values and of all. Throws if it has secrets, which must not be sent.
+ * @param {File} file
+ */
+async function checkWitness(file) {
+  if (file.size < 12) return false;
+  const header = new DataView(await file.slice(0, 12).arrayBuffer());
+  const [open, secret, all] = [0, 4, 8].map((at) => header.getUint32(at));
+  if (open + secret !== all) return false;
+  if (secret === 0) return true;
+  throw new Error(
+    `${file.name} has secret values, and was not sent. Choose the result of witness.Public().`,
+  );
+}
+
 /** @type {(field: HTMLInputElement, isJson: boolean) => Promise<unknown>} */
 async function contentOf(field, isJson) {
   const file = chosenFile(field);
+  await checkWitness(file);
   return isJson ? JSON.parse(checkedJson(await file.text(), file.name)) : base64Of(file);
+}
+
+/** @type {(field: HTMLInputElement, format: string) => Promise<object>} */
+async function statementOf(field, format) {
+  if (format === "zokrates" && !field.files?.length) return {};
+  const file = chosenFile(field);
+  const zkVm = kZkVms[format];
+  if (zkVm) return { [zkVm.bytes]: await base64Of(file) };
+  if (format === "gnark" && (await checkWitness(file)))
+    return { public_witness: await base64Of(file) };
+  return { public_signals: await contentOf(field, true) };
 }
 
 function register() {
@@ -76,17 +109,22 @@ function register() {
     title: "Register a circuit",
     fields: [
       select("Format", "format", kFormats),
-      labelled("Verification key", key, "For snarkjs, gnark and arkworks."),
+      labelled("Verification key", key, "For snarkjs, gnark, arkworks and ZoKrates."),
+      select("Hash of gnark’s commitments", "hash", kHashes),
       input("or the program’s id", "id", {}, "For RISC Zero and SP1, in hexadecimal."),
     ],
     verb: "Register",
-    async act({ format, id }) {
+    async act({ format, id, hash }) {
       const zkVm = kZkVms[format];
       const members = zkVm
         ? { [zkVm.id]: id.trim() }
-        : { key: await contentOf(key, format === "snarkjs") };
+        : { key: await contentOf(key, hasJsonFiles(format)) };
       /** @type {Api.Circuit} */
-      const circuit = await post("circuits", { format, ...members });
+      const circuit = await post("circuits", {
+        format,
+        ...members,
+        hash_to_field: hash || undefined,
+      });
       goTo("circuits", circuit.circuit_id);
     },
   });
@@ -101,6 +139,7 @@ function uploadFile({ circuit_id }) {
     fields: [select("Kind", "kind", kFiles), labelled("File", file)],
     verb: "Upload",
     async act({ kind }, { signal }) {
+      await checkWitness(chosenFile(file));
       const headers = {
         "Content-Type": kind === "manifest" ? "application/json" : "application/octet-stream",
       };
@@ -116,23 +155,27 @@ function uploadFile({ circuit_id }) {
 /** @param {Api.Circuit} circuit */
 function verify({ circuit_id, format }) {
   const proof = make("input", { type: "file", required: true });
-  const claim = make("input", { type: "file", required: true });
+  const claim = make("input", { type: "file", required: format !== "zokrates" });
   const zkVm = kZkVms[format];
   ask({
     title: "Verify a proof",
     fields: [
-      labelled("Proof", proof, format === "snarkjs" ? "proof.json" : "Its raw bytes."),
+      labelled("Proof", proof, hasJsonFiles(format) ? "proof.json" : "Its raw bytes."),
       zkVm
         ? labelled("Public output", claim, "Its raw bytes.")
-        : labelled("Public signals", claim, "A JSON array of strings, such as public.json."),
+        : labelled(
+            "Public signals",
+            claim,
+            "A JSON array of strings, such as public.json, or gnark’s public witness.",
+          ),
     ],
     verb: "Verify",
     async act() {
       /** @type {{valid: boolean, reason?: string, unsafe_development_key?: boolean}} */
       const verdict = await post("proofs/verify", {
         circuit_id,
-        proof: await contentOf(proof, format === "snarkjs"),
-        [zkVm?.bytes ?? "public_signals"]: await contentOf(claim, !zkVm),
+        proof: await contentOf(proof, hasJsonFiles(format)),
+        ...(await statementOf(claim, format)),
       });
       const { valid, reason } = verdict;
       const finding = make(
@@ -213,6 +256,7 @@ function describe(circuit) {
   return facts([
     ["Format", circuit.format],
     ["Public signals", circuit.n_public],
+    ["Hash of the commitments", circuit.hash_to_field],
     ["Proving key", size(circuit.proving_key)],
     ["Witness generator", size(circuit.witness_generator)],
     ["Declared to be compiled from", source && programLink(source.module_id)],

@@ -15,6 +15,7 @@
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/zk/groth16.hpp"
+#include "vcp/zk/hash_to_field.hpp"
 #include "vcp/zk/receipts.hpp"
 
 // Reads and verifies circuits and proofs in the formats of common tools and zkVMs, from the JSON of
@@ -23,7 +24,7 @@
 namespace vcp::zk {
 
 /// The tool that produced a key and its proofs.
-enum class Format : std::uint8_t { snarkjs, gnark, arkworks, risc0, sp1 };
+enum class Format : std::uint8_t { snarkjs, gnark, arkworks, risc0, sp1, zokrates };
 
 [[nodiscard]] std::span<const std::string_view> names_of(Format);
 [[nodiscard]] std::string_view to_string(Format format);
@@ -49,6 +50,10 @@ class Circuit {
   [[nodiscard]] Format format() const;
   /// Returns the number of public signals. For a zkVM, this is the number in its latest release.
   [[nodiscard]] std::size_t public_signals() const;
+  /// Returns the number of commitments in each proof. Only gnark's keys have any.
+  [[nodiscard]] std::size_t commitments() const;
+  /// Returns the hash of the commitments, or nullopt if there are none.
+  [[nodiscard]] std::optional<HashToField> hash_to_field() const;
   /// Returns the canonical encoding for storage, which `restore_circuit` reads back.
   [[nodiscard]] const std::string& canonical() const;
 
@@ -64,9 +69,10 @@ class Circuit {
   std::shared_ptr<const State> state_;
 };
 
-/// Parses the body of POST /circuits: a plain snarkjs key, `{format, key}`, `{format, image_id}` or
-/// `{format, program_vkey}`. Fails with `invalid` and lists the bad fields, or explains why the key
-/// is unsafe. Takes a few milliseconds, plus a few microseconds per public signal.
+/// Parses the body of POST /circuits: a plain key of snarkjs or ZoKrates, `{format, key}` with an
+/// optional `hash_to_field` for gnark, `{format, image_id}` or `{format, program_vkey}`. Fails with
+/// `invalid` and lists the bad fields, or explains why the key is unsafe. Takes a few milliseconds,
+/// plus a few microseconds per public signal.
 [[nodiscard]] Result<Circuit> read_circuit(const json::Value& body,
                                            std::shared_ptr<const ReceiptVerifiers> verifiers);
 
@@ -80,6 +86,10 @@ struct Presentation {
   Proof proof;
   std::vector<Fr> signals;  ///< the public signals; for a receipt, computed from the statement
   std::string flaw;         ///< why the proof is invalid, if parsing already showed that
+
+  /// Set if the key has commitments and the proof has no flaw.
+  struct Committed;
+  std::shared_ptr<const Committed> committed = {};
 
   /// Set if the text of a receipt's output is valid as both base64 and hexadecimal. Holds the
   /// receipt under the other decoding, and the advice to give if only that one verifies.
@@ -102,6 +112,7 @@ struct Presentation::Alternative {
 /// shape or type, for bad base64, and for a proof in another format than the circuit's. Any other
 /// problem is reported in `flaw`.
 ///
+/// For gnark, `public_witness` may replace the statement member. For ZoKrates, it may be left out.
 /// If `output` is given, a receipt is checked against it and the statement member is ignored.
 [[nodiscard]] Result<Presentation> read_presentation(
     const Circuit& circuit, const json::Value& object, const std::string& pointer = "",

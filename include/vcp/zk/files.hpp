@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,16 +21,26 @@ struct ProofFiles {
   /// A body of POST /circuits, such as a snarkjs key, or the
   /// bytes of a gnark or arkworks key. The format is detected.
   std::string_view key;
-  /// snarkjs JSON, or a gnark or arkworks proof
-  /// or a seal, as bytes or in hexadecimal.
+  /// JSON of snarkjs or ZoKrates, or a gnark or arkworks proof
+  /// or a seal, as bytes, in hexadecimal or in base64.
   std::string_view proof;
-  /// A JSON array of public signals or, for a receipt, the bytes of its journal or public values.
-  std::string_view statement;
+  /// A JSON array of public signals, gnark's public witness, or the bytes of a receipt's journal or
+  /// public values. Without it, a proof of ZoKrates is checked against its own inputs.
+  std::optional<std::string_view> statement;
 };
 
 /// Converts a key file to a body for POST /circuits. A JSON file is returned unchanged.
 [[nodiscard]] Result<std::string> circuit_body(std::string_view key,
                                                std::shared_ptr<const ReceiptVerifiers> verifiers);
+
+/// Works like circuit_body(), and names the hash of the key's commitments. Fails unless the key is
+/// gnark's, or if the file names another hash.
+[[nodiscard]] Result<std::string> circuit_body_with_hash(std::string_view key,
+                                                         std::string_view hash_to_field);
+
+/// Returns true for a binary witness of gnark that has secret values, also if it is encoded as
+/// text.
+[[nodiscard]] bool is_secret_witness(std::string_view file);
 
 /// Verifies a proof. Fails if a file cannot be parsed or the key is unsafe.
 [[nodiscard]] Result<Outcome> verify_files(const ProofFiles& files,

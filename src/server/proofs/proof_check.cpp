@@ -78,6 +78,8 @@ Result<Flaw> find_flaw(const model::Task& task, const model::TaskResult& answer,
       zk::is_receipt(circuit.format()) ? std::optional<std::string_view>(output) : std::nullopt;
   const auto presentation = zk::read_presentation(circuit, *sent, "", statement);
   if (!presentation) return Flaw(presentation.error().message);
+  // A proof of ZoKrates could do without them, but those who fetch the proof rely on the member.
+  if (!statement && !sent->find("public_signals")) return Flaw("/public_signals: missing");
   // Check the signals first, because comparing is cheaper than computing pairings.
   if (presentation->flaw.empty() && demand.call) {
     auto other = find_call_mismatch(*task.spec, output, presentation->signals, check);

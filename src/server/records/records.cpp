@@ -78,7 +78,9 @@ std::string encode(const model::Node& node) {
 std::string encode(const Token& token) { return encode_record(token); }
 std::string encode(const Module& module) { return encode_record(module); }
 std::string encode(const Blob& blob) { return encode_record(blob); }
-std::string encode(const Circuit& circuit) { return encode_record(circuit); }
+std::string encode(const Circuit& circuit) {
+  return circuit.hash_to_field ? encode_record<kRecordVersion>(circuit) : encode_record(circuit);
+}
 std::string encode(const IdempotencyRecord& record) { return encode_record(record); }
 std::string encode(const ContentRecord& record) { return encode_record(record); }
 std::string encode(const EndedCounts& counts) { return encode_record(counts); }

@@ -172,6 +172,7 @@ struct Circuit {
   std::uint32_t proving_mb = 0;                            ///< memory needed to prove with that key
   std::optional<wasm2r1cs::ProvedFunction> function = {};  ///< source, as declared by the owner
   bool development_key = false;                            ///< see zk::is_development
+  std::optional<zk::HashToField> hash_to_field = {};
 
   friend bool operator==(const Circuit&, const Circuit&) = default;
 };
@@ -195,6 +196,10 @@ void describe(Visitor& visit, Is<Circuit> auto& r) {
          .help = "Present if the key is a development key, under which anyone can forge proofs.",
          .since = 6,
          .empty = Empty::left_out});
+  visit(r.hash_to_field, {.name = "hash_to_field",
+                          .help = "Present if the key has gnark's commitments.",
+                          .since = 8,
+                          .empty = Empty::left_out});
 }
 
 /// The response to a creation request. It is stored if the request had an Idempotency-Key.

@@ -15,12 +15,15 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::size_t kMaxKeptBytes = std::size_t{256} << 20;
 
-// The approximate memory use of a PreparedKey: a fixed part, and a part per public signal.
+// The approximate memory use of a PreparedKey: a fixed part, and parts per public signal and
+// per commitment.
 constexpr std::size_t kKeyBytes = 45'000;
 constexpr std::size_t kSignalBytes = 5'000;
+constexpr std::size_t kCommitmentBytes = 40'000;
 
 std::size_t bytes_of(const zk::Circuit& circuit) {
-  return circuit.canonical().size() + kKeyBytes + kSignalBytes * circuit.public_signals();
+  return circuit.canonical().size() + kKeyBytes + kSignalBytes * circuit.public_signals() +
+         kCommitmentBytes * circuit.commitments();
 }
 
 double seconds_since(SteadyClock::time_point start) {

@@ -97,3 +97,33 @@ def test_a_journal_in_hexadecimal_is_named(vcp: Vcp, client: Any, tmp_path: Path
 def test_a_journal_is_not_taken_for_another_file(vcp: Vcp, tmp_path: Path, journal: bytes) -> None:
     code, said = verify(vcp, tmp_path, "risc0", b"short", journal)
     assert code == 2 and "the proof has 5 bytes" in said
+
+
+@pytest.mark.parametrize(
+    ("tool", "size", "named"),
+    [("sp1", 868, "PLONK"), ("sp1", 964, "PLONK"), ("gnark", 768, "PLONK"),
+     ("gnark", 292, "BLS12"), ("arkworks", 192, "BLS12")],
+)
+def test_an_unsupported_proof_keeps_its_verdict_and_is_named(
+    vcp: Vcp, client: Any, tmp_path: Path, tool: str, size: int, named: str
+) -> None:
+    proof = (b"\xa5" * 192 + b"\0\0\0\1").ljust(size, b"\xa5")[:size]  # One commitment on BLS12.
+    body: Json = {"circuit_id": zk.register(client, key_of(tool)), "proof": f"0x{proof.hex()}"}
+    body |= {"public_values": ""} if tool == "sp1" else {"public_signals": ["1"]}
+    verdict = ok(client.post("proofs/verify", json=body))
+    assert not verdict["valid"] and named in verdict["reason"]
+    assert named in verify(vcp, tmp_path, tool, proof, b'["1"]')[1]
+
+
+@pytest.mark.parametrize("point", [48, 96])
+def test_a_key_of_arkworks_on_another_curve_is_named(client: Any, point: int) -> None:
+    key = b"\xa5" * 7 * point + (2).to_bytes(8, "little") + b"\xa5" * 2 * point
+    refused = client.post("circuits", json={"format": "arkworks", "key": key.hex()})
+    assert "BLS12-381" in problem(refused, 422)["detail"]
+
+
+def test_a_binary_key_may_begin_with_a_brace(vcp: Vcp, tmp_path: Path) -> None:
+    key = base64.b64decode(key_of("arkworks")["key"])
+    alpha = b"{".ljust(32, b"\0")
+    (tmp_path / "key").write_bytes(alpha + key[32:])
+    assert vcp("circuits", "add", "key", cwd=tmp_path).returncode == 0

@@ -63,6 +63,20 @@ def disputed(server, node):
 
 # --- what is right ------------------------------------------------------------------------------
 
+@pytest.mark.parametrize("tool, name", [("gnark", "layered"), ("zokrates", "g16")])
+def test_proofs_of_other_tools_complete_a_task_only_with_their_signals(client, team, tool, name):
+    sample = zk.samples(tool)[name]
+    signals = sample.get("public_signals") or [str(int(x, 16)) for x in sample["proof"]["inputs"]]
+    circuit = zk.register(client, {"format": tool, "key": sample["key"]})
+    bind = [f"literal:{signal}" for signal in signals]
+    task = submit(client, team, {"mode": "proof", "circuit_id": circuit, "bind": bind})
+    for evidence in ({}, {"public_signals": signals}):
+        node, lease = gather(team)
+        ok(node.result(lease, b"", proof=sample["proof"], **evidence))
+    proof = ok(client.get(f"proofs/{ended(client, task)['proof_id']}"))
+    assert proof["public_signals"] == signals
+
+
 def test_a_result_with_a_proof_that_is_bound_completes_the_task(client, team, circuit, demand):
     task = submit(client, team, demand)
     assert task["verification"] == demand

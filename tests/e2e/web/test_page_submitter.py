@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a submitter does on the web page: running programs, and following sets and learning jobs."""
 
+import base64
 import csv
 import json
 import tarfile
@@ -362,6 +363,37 @@ def test_a_circuit_is_registered_and_proofs_are_verified_and_made(page, tmp_path
     page.fill("Input signals", '{"a": 3, "b": 11}')
     page.confirm("Prove")
     assert '"33"' in page.save("Save the proof", tmp_path / "proof.json").read_text()
+
+
+def test_gnarks_public_witness_is_sent_but_not_its_secrets(page, tmp_path):
+    for name in ("key", "proof_sha256", "public_witness", "full_witness"):
+        (tmp_path / name).write_bytes(base64.b64decode(zk.samples("gnark")["layered"][name]))
+    page.open("circuits")
+    page.click("Register a circuit")
+    page.choose("Format", "gnark")
+    page.choose("Hash of gnark’s commitments", "SHA-256")
+    page.fill("Verification key", tmp_path / "key")
+    page.confirm("Register")
+    page.click("Verify a proof")
+    page.fill("Proof", tmp_path / "proof_sha256")
+    for name, answer in [("full_witness", "was not sent"), ("public_witness", "✓")]:
+        page.fill("Public signals", tmp_path / name)
+        page.click("Verify")
+        page.sees(answer, "dialog")
+
+
+def test_a_proof_of_zokrates_needs_no_file_of_signals(page, tmp_path):
+    for name, content in zk.samples("zokrates")["g16"].items():
+        (tmp_path / name).write_text(json.dumps(content))
+    page.open("circuits")
+    page.click("Register a circuit")
+    page.choose("Format", "ZoKrates")
+    page.fill("Verification key", tmp_path / "key")
+    page.confirm("Register")
+    page.click("Verify a proof")
+    page.fill("Proof", tmp_path / "proof")
+    page.click("Verify")
+    page.sees("✓", "dialog")
 
 
 def test_a_submitter_makes_a_token_of_its_own_owner(page, server, client):

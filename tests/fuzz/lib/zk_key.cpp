@@ -51,6 +51,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(bytes);
   check_binary(Format::gnark, bytes);
   check_binary(Format::arkworks, bytes);
-  static_cast<void>(restore_circuit(bytes, verifiers()));
+  const auto restored = restore_circuit(bytes, verifiers());
+  if (restored && restored->canonical() != bytes) std::abort();
+  static_cast<void>(restore_circuit("vcp-circuit-2" + std::string(bytes), verifiers()));
   return 0;
 }

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "formats/binary.hpp"
+#include "formats/tools/gnark.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/zk/circuit.hpp"
@@ -29,15 +30,34 @@ VerifyingKey key() {
           .ic = {Fr(6) * one, Fr(7) * one}};
 }
 
-std::array<Circuit, 5> circuits() {
+std::array<Circuit, 7> circuits() {
   const auto verifiers = ReceiptVerifiers::make().value();
   const auto restore = [&](char format, const std::string& rest) {
     return restore_circuit(std::string("vcp-circuit-1") + format + rest, verifiers).value();
   };
   const std::string words = to_words(key());
   const std::string program(32, '\0');
-  return {restore(0, words), restore(1, words), restore(2, words), restore(3, program),
-          restore(4, program)};
+  VerifyingKey longer = key();
+  longer.ic.push_back(Fr(8) * G1::generator());
+  const std::array commitments = {
+      CommitmentKey{.committed = {1}, .g = longer.beta, .minus_sigma_g = longer.delta}};
+  const std::string committed = "vcp-circuit-2\1" + to_words(commitments) + to_words(longer);
+  return {restore(0, words),
+          restore(1, words),
+          restore(2, words),
+          restore(3, program),
+          restore(4, program),
+          restore(5, words),
+          restore_circuit(committed, verifiers).value()};
+}
+
+/// Returns a false proof with one commitment, so that the statement beside it is read to its end.
+std::string well_formed_proof() {
+  std::string words;
+  append_words(words, G1::generator());
+  append_words(words, G2::generator());
+  for (int i = 0; i < 3; ++i) append_words(words, G1::generator());
+  return words;
 }
 
 void check(const Circuit& circuit, std::string_view body) {
@@ -64,6 +84,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string proof = R"({"proof":")" + base64 + R"(","public_signals":["1"]})";
   check(all[1], proof);
   check(all[2], proof);
+  check(all[6], proof);
+  check(all[6], R"({"proof":")" + to_base64(well_formed_proof()) + R"(","public_witness":")" +
+                    base64 + R"("})");
   check(all[3], R"({"proof":")" + base64 + R"(","journal":""})");
   check(all[4], R"({"proof":")" + base64 + R"(","public_values":""})");
   return 0;

@@ -5,6 +5,8 @@ vcp_test(
   field/eip_test.cpp
   field/field_test.cpp
   groth16/groth16_test.cpp
+  groth16/commitments_test.cpp
+  field/hash_to_field_test.cpp
   field/lanes_test.cpp
   field/pairing_test.cpp
   field/poseidon_test.cpp

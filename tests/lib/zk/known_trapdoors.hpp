@@ -31,9 +31,10 @@ class KnownTrapdoors {
     return signals;
   }
 
-  /// A proof that holds: random A and B, and the C that the equation asks for.
-  [[nodiscard]] Proof prove(const std::vector<Fr>& signals) {
-    Fr input = ic_[0];
+  /// A proof that holds: random A and B, and the C that the equation asks for. `committed` is the
+  /// discrete logarithm of the sum of the proof's commitments.
+  [[nodiscard]] Proof prove(const std::vector<Fr>& signals, const Fr& committed = {}) {
+    Fr input = ic_[0] + committed;
     for (std::size_t i = 0; i < signals.size(); ++i) input = input + signals[i] * ic_[i + 1];
     const auto a = random_residue<Fr>(random_);
     const auto b = random_residue<Fr>(random_);

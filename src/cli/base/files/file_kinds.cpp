@@ -35,6 +35,7 @@ constexpr std::array kFileKinds{
     KindInfo{FileKind::ptau, "powers of tau (.ptau)", "ptau", true},
     KindInfo{FileKind::zkey, "a proving key (.zkey)", "zkey", true},
     KindInfo{FileKind::wtns, "a witness (.wtns)", "wtns"},
+    KindInfo{FileKind::secret_witness, "a gnark witness with secret values"},
     KindInfo{FileKind::wasm, "WebAssembly (.wasm)", std::string_view("\0asm", 4), true},
     KindInfo{FileKind::verification_key, "a verification key", {}, true},
     KindInfo{FileKind::manifest, "a circuit's manifest", {}, true},
@@ -66,10 +67,10 @@ FileKind kind_of_json(const json::Value& value) {
     return has_objects ? FileKind::batch : FileKind::public_signals;
   }
   const auto has = [&value](std::string_view name) { return value.find(name).has_value(); };
-  if (has("IC") || has_program_id(value) || (has("format") && has("key"))) {
+  if (has("IC") || has("gamma_abc") || has_program_id(value) || (has("format") && has("key"))) {
     return FileKind::verification_key;
   }
-  if (has("pi_a")) return FileKind::proof;
+  if (has("pi_a") || (has("proof") && has("inputs") && has("scheme"))) return FileKind::proof;
   if (has("proof_id") && has("proof")) return FileKind::proof_record;
   if (has("proofs")) return FileKind::batch;
   if (has("r1cs") && has("module")) return FileKind::manifest;
@@ -85,6 +86,7 @@ FileKind kind_of_file(const std::string& path) {
   for (const KindInfo& info : kFileKinds) {
     if (!info.magic.empty() && bytes.starts_with(info.magic)) return info.kind;
   }
+  if (zk::is_secret_witness(bytes)) return FileKind::secret_witness;
   if (bytes.empty() || bytes.size() > kMaxParsedBytes) return FileKind::unknown;
   std::string converted;
   const std::string_view text = as_utf8(bytes, converted);
@@ -182,6 +184,8 @@ Result<> FileArguments::check_inputs() const {
     }
     if (found == FileKind::proof_record) {
       message += ": vcp proofs get TASK --proof FILE --public FILE writes its two parts";
+    } else if (found == FileKind::secret_witness) {
+      message += ": give others only the result of witness.Public()";
     } else if (!swapped.empty()) {
       message += "; " + swapped + ". Are the files swapped?";
     }

@@ -21,6 +21,7 @@ enum class FileKind : std::uint8_t {
   ptau,
   zkey,
   wtns,
+  secret_witness,  ///< a witness of gnark that has more than its public values
   wasm,
   verification_key,
   manifest,

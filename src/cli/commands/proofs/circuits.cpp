@@ -6,6 +6,7 @@
 #include "base/files/files.hpp"
 #include "base/output/warning.hpp"
 #include "commands/command.hpp"
+#include "key_argument.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/zk/files.hpp"
@@ -18,7 +19,7 @@ namespace {
 constexpr std::size_t kMaxVerifyingKeyBytes = std::size_t{16} << 20;
 
 struct CircuitArguments : CommonArguments {
-  std::string key;
+  KeyArgument key;
   std::string proving_key;
   std::string witness_generator;
   std::string manifest;
@@ -26,8 +27,8 @@ struct CircuitArguments : CommonArguments {
 };
 
 /// Uploads a verification key. Validates it locally first, so that an unsafe key is never sent.
-Result<std::string> upload_key(Session& session, const std::string& path) {
-  VCP_TRY_ASSIGN(const auto key, read_file(path, kMaxVerifyingKeyBytes));
+Result<std::string> upload_key(Session& session, const KeyArgument& file) {
+  VCP_TRY_ASSIGN(const auto key, file.read(kMaxVerifyingKeyBytes));
   VCP_TRY_ASSIGN(auto verifiers, zk::ReceiptVerifiers::make());
   VCP_TRY_ASSIGN(const auto body, zk::circuit_body(key, std::move(verifiers)));
   if (zk::is_development_key(key)) warn_of_development_key();
@@ -48,7 +49,7 @@ Result<> upload_circuit_file(Session& session, const std::string& id, std::strin
 
 Result<Exit> add_circuit(Session& session, const CircuitArguments& arguments) {
   const FileArguments files{
-      .inputs = {{"KEY", arguments.key, FileKind::verification_key},
+      .inputs = {{"KEY", arguments.key.path, FileKind::verification_key},
                  {"--proving-key", arguments.proving_key, FileKind::zkey},
                  {"--witness-generator", arguments.witness_generator, FileKind::wasm},
                  {"--manifest", arguments.manifest, FileKind::manifest}}};
@@ -93,10 +94,7 @@ void add_circuits(const Group& root) {
   CLI::App* verb =
       circuits.add({"add", "Register a circuit and print its id", kJson, "verification_key.json"},
                    arguments, add_circuit);
-  verb->add_option(
-          "key", arguments->key,
-          "verification key from snarkjs, gnark or arkworks, or a request body for POST /circuits")
-      ->required();
+  arguments->key.add_to(*verb, "key");
   add_path(*verb, "--proving-key", arguments->proving_key,
            ".zkey file from snarkjs, so that nodes can create proofs");
   add_path(*verb, "--witness-generator", arguments->witness_generator,

@@ -11,6 +11,7 @@
 #include "base/json/exact.hpp"
 #include "base/output/warning.hpp"
 #include "commands/command.hpp"
+#include "key_argument.hpp"
 #include "proofs/commitments.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/try.hpp"
@@ -23,9 +24,9 @@ namespace {
 constexpr std::size_t kMaxFileBytes = std::size_t{256} << 20;
 
 struct ProofArguments : CommonArguments {
-  std::string key;
+  KeyArgument key;
   std::string proof;
-  std::string statement;
+  std::optional<std::string> statement;
   std::string batch;
   std::vector<std::string> allowed;
   std::optional<std::string> commitment;
@@ -91,7 +92,7 @@ Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
     expected = std::move(given);
   }
   VCP_TRY_ASSIGN(const auto proof, read_file(arguments.proof, kMaxFileBytes));
-  VCP_TRY_ASSIGN(const auto statement, read_file(arguments.statement, kMaxFileBytes));
+  VCP_TRY_ASSIGN(const auto statement, read_file(arguments.statement.value(), kMaxFileBytes));
   auto outcome = zk::verify_files({.key = key, .proof = proof, .statement = statement}, verifiers);
   if (!outcome || !outcome->valid) {
     // A seal and a journal cannot be told apart by their content, so try the other order. Even if
@@ -99,7 +100,7 @@ Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
     const auto swapped =
         zk::verify_files({.key = key, .proof = statement, .statement = proof}, verifiers);
     if (swapped && swapped->valid) {
-      return fail(Code::invalid, "PROOF and PUBLIC are swapped: " + arguments.statement +
+      return fail(Code::invalid, "PROOF and PUBLIC are swapped: " + *arguments.statement +
                                      " is the proof, and goes before " + arguments.proof);
     }
   }
@@ -115,24 +116,40 @@ Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
   return print_outcome(*outcome, arguments.json);
 }
 
+/// Verifies a proof that contains its public signals.
+Result<Exit> verify_alone(const ProofArguments& arguments, std::string_view key,
+                          const SharedVerifiers& verifiers) {
+  VCP_TRY_ASSIGN(const auto proof, read_file(arguments.proof, kMaxFileBytes));
+  VCP_TRY_ASSIGN(const auto outcome,
+                 zk::verify_files({.key = key, .proof = proof, .statement = {}}, verifiers));
+  if (outcome.valid) {
+    std::cerr << "vcp: note: the proof holds for the inputs in its own file. Give PUBLIC to check "
+                 "that they are the ones that you expect\n";
+  }
+  return print_outcome(outcome, arguments.json);
+}
+
 Result<Exit> verify_proof(const ProofArguments& arguments) {
   const bool batch = !arguments.batch.empty();
-  if (batch != arguments.proof.empty() || batch != arguments.statement.empty()) {
+  const bool is_alone = !batch && !arguments.statement && !arguments.commitment;
+  if (batch != arguments.proof.empty() ||
+      (!is_alone && batch != arguments.statement.value_or("").empty())) {
     return usage_error("give KEY PROOF PUBLIC, or KEY --batch FILE");
   }
   const auto verifiers = zk::ReceiptVerifiers::make(arguments.allowed);
   if (!verifiers) return usage_error(verifiers.error().message);
-  const auto key = read_file(arguments.key, kMaxFileBytes);
+  const auto key = arguments.key.read(kMaxFileBytes);
   // A program can write any bytes, so its output may look like any other kind of file.
   const FileKind statement =
       key && is_zkvm_program(*key) ? FileKind::unknown : FileKind::public_signals;
-  const FileArguments files{.inputs = {{"KEY", arguments.key, FileKind::verification_key},
+  const FileArguments files{.inputs = {{"KEY", arguments.key.path, FileKind::verification_key},
                                        {"PROOF", arguments.proof, FileKind::proof},
-                                       {"PUBLIC", arguments.statement, statement},
+                                       {"PUBLIC", arguments.statement.value_or(""), statement},
                                        {"--batch", arguments.batch, FileKind::batch},
                                        {"--manifest", arguments.manifest, FileKind::manifest}}};
   const auto verdict = files.run([&]() -> Result<Exit> {
     VCP_TRY(key);
+    if (is_alone) return verify_alone(arguments, *key, *verifiers);
     return batch ? verify_many(arguments, *key, *verifiers)
                  : verify_one(arguments, *key, *verifiers);
   });
@@ -193,13 +210,11 @@ void add_proofs(const Group& root, const wasm::CompilerProgram& compiler) {
       {"verify", "Verify a proof offline; exits with 0 if valid, 1 if invalid, 2 if unreadable",
        kJson, "verification_key.json proof.json public.json"},
       arguments, verify_proof);
-  verb->add_option(
-          "KEY", arguments->key,
-          "verification key from snarkjs, gnark or arkworks, or a request body for POST /circuits")
-      ->required();
+  arguments->key.add_to(*verb, "KEY");
   verb->add_option("PROOF", arguments->proof, "the proof, or the seal of a receipt");
-  verb->add_option("PUBLIC", arguments->statement,
-                   "the proof's public signals, journal or public values");
+  add_text(*verb, "PUBLIC", arguments->statement,
+           "the proof's public signals, public witness, journal or public values; optional for "
+           "ZoKrates");
   CLI::Option* const batch =
       add_path(*verb, "--batch", arguments->batch, "JSON file with many proofs for this key");
   CLI::Option* const commitment =

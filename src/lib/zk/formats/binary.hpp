@@ -13,11 +13,6 @@
 
 namespace vcp::zk {
 
-/// Reads the output of gnark's WriteTo or WriteRawTo. Commitments are reported as unsupported.
-[[nodiscard]] Result<VerifyingKey> read_gnark_key(std::string_view bytes);
-/// Also accepts proofs from gnark versions without commitments, whose raw form is EIP-197 words.
-[[nodiscard]] Result<Proof> read_gnark_proof(std::string_view bytes);
-
 /// Reads the output of ark-groth16's serialize_compressed or serialize_uncompressed.
 [[nodiscard]] Result<VerifyingKey> read_arkworks_key(std::string_view bytes);
 [[nodiscard]] Result<Proof> read_arkworks_proof(std::string_view bytes);

@@ -4,8 +4,10 @@
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "formats/zkvm/receipts.hpp"
+#include "groth16/commitments.hpp"
 #include "vcp/zk/circuit.hpp"
 
 namespace vcp::zk {
@@ -17,11 +19,19 @@ struct ZkvmProgram {
 };
 
 struct Circuit::State {
-  Digest id;
+  Digest id = {};
   Format format;
   std::string canonical;
   std::variant<PreparedKey, ZkvmProgram> proves;
-  bool is_development;
+  bool is_development = false;
+  std::vector<CommitmentKey> commitments = {};
+  HashToField hash = HashToField::gnark_default;
+};
+
+struct Presentation::Committed {
+  Circuit circuit;
+  Commitments commitments;
+  HashedCommitments hashed;  ///< with the circuit's hash
 };
 
 }  // namespace vcp::zk

@@ -19,6 +19,12 @@ void Findings::flaw(std::string pointer, std::string detail) {
   if (flaw_.empty()) flaw_ = std::move(pointer) + ": " + std::move(detail);
 }
 
+void Findings::expect_signals(std::string pointer, std::size_t found, std::size_t expected) {
+  if (found == expected) return;
+  flaw(std::move(pointer), "there are " + std::to_string(found) +
+                               " public signals, but the circuit has " + std::to_string(expected));
+}
+
 Result<> Findings::shapes() const {
   if (errors_.empty()) return {};
   std::string message = errors_.front().pointer + ": " + errors_.front().detail;

@@ -20,6 +20,8 @@ class Findings {
   void shape(std::string pointer, std::string detail);
   /// Records a flaw. Only the first one is kept.
   void flaw(std::string pointer, std::string detail);
+  /// Records a flaw if the number of public signals is not that of the circuit.
+  void expect_signals(std::string pointer, std::size_t found, std::size_t expected);
 
   [[nodiscard]] bool empty() const { return errors_.empty() && flaw_.empty(); }
   [[nodiscard]] const std::string& first_flaw() const { return flaw_; }

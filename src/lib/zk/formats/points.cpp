@@ -2,6 +2,7 @@
 #include "points.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <optional>
 #include <utility>
 
@@ -155,6 +156,8 @@ std::uint32_t PointReader::u32_be(std::string_view name) {
   for (const char byte : take(4, name)) value = value << 8 | static_cast<unsigned char>(byte);
   return value;
 }
+
+std::uint64_t PointReader::u64_be(std::string_view name) { return std::byteswap(u64_le(name)); }
 
 std::uint64_t PointReader::u64_le(std::string_view name) {
   std::uint64_t value = 0;

@@ -39,6 +39,7 @@ class PointReader {
   G2 g2(std::string_view name);
 
   std::uint32_t u32_be(std::string_view name);
+  std::uint64_t u64_be(std::string_view name);
   std::uint64_t u64_le(std::string_view name);
 
   /// Reads `count` points. Checks `count` against the remaining bytes and `kMaxPoints` before
@@ -47,6 +48,7 @@ class PointReader {
 
   [[nodiscard]] std::size_t remaining() const { return rest_.size(); }
 
+  [[nodiscard]] bool has_failed() const { return !error_.empty(); }
   void fail(std::string message);
 
   /// Fails with `invalid` if an error was recorded or unread bytes remain.

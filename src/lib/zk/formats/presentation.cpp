@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
 #include <utility>
 
-#include "binary.hpp"
 #include "circuit_state.hpp"
 #include "findings.hpp"
 #include "proof_kinds.hpp"
-#include "snarkjs.hpp"
+#include "tools/gnark.hpp"
+#include "tools/snarkjs.hpp"
+#include "tools/zokrates.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/zk/circuit.hpp"
@@ -79,68 +79,96 @@ Result<Presentation> read_zkvm(const ZkvmProgram& zkvm, Members& members, Findin
   return presentation;
 }
 
-Proof read_binary_proof(Format format, Members& members, Findings& findings) {
-  const auto bytes = read_proof_bytes(format, members, findings);
+ExtendedProof read_binary_proof(const Circuit& circuit, Members& members, Findings& findings) {
+  const auto bytes = read_proof_bytes(circuit.format(), members, findings);
   if (!bytes) return {};
-  const auto proof =
-      format == Format::gnark ? read_gnark_proof(*bytes) : read_arkworks_proof(*bytes);
-  if (!proof) findings.flaw(members.pointer("proof"), proof.error().message);
-  return proof.value_or(Proof{});
+  const auto proof = decode_proof(circuit.format(), *bytes, circuit.commitments());
+  if (proof) return *proof;
+  findings.flaw(members.pointer("proof"),
+                name_misfit(circuit, *bytes).value_or(proof.error().message));
+  return {};
 }
 
-Result<Presentation> read_groth16(const PreparedKey& key, Format format, Members& members,
-                                  Findings& findings) {
-  Presentation presentation{.key = key, .proof = {}, .signals = {}, .flaw = {}};
-  if (format != Format::snarkjs) {
-    presentation.proof = read_binary_proof(format, members, findings);
-  } else if (const auto proof = members.required("proof")) {
-    presentation.proof = read_snarkjs_proof(*proof, members.pointer("proof"), findings);
+std::vector<Fr> read_public_witness(std::size_t count, Members& members, Findings& findings) {
+  const std::string pointer = members.pointer("public_witness");
+  if (members.optional("public_signals")) findings.shape(pointer, "excludes public_signals");
+  const auto bytes = members.bytes("public_witness");
+  if (!bytes) return {};
+  const auto witness = view_gnark_witness(*bytes);
+  if (!witness || witness->secret_values > 0) {
+    findings.shape(pointer,
+                   witness ? "has secret values: give only the result of gnark's witness.Public()"
+                           : "is not a whole binary witness of gnark for BN254");
+    return {};
   }
-  if (const auto signals = members.required("public_signals")) {
-    presentation.signals =
-        read_signals(*signals, members.pointer("public_signals"), key.public_signals(), findings);
+  findings.expect_signals(pointer, witness->public_values.size() / sizeof(Fr), count);
+  std::vector<Fr> signals;
+  while (findings.empty() && signals.size() < count) {
+    const auto signal =
+        Fr::from_be(witness->public_values.substr(signals.size() * sizeof(Fr), sizeof(Fr)));
+    if (!signal) findings.flaw(pointer, "a value is not below r");
+    signals.push_back(signal.value_or(Fr()));
+  }
+  return signals;
+}
+
+std::vector<Fr> read_statement(const Circuit& circuit, Members& members, Findings& findings) {
+  if (circuit.format() == Format::gnark && members.optional("public_witness")) {
+    return read_public_witness(circuit.public_signals(), members, findings);
+  }
+  const auto signals = members.required("public_signals");
+  if (!signals) return {};
+  const std::string pointer = members.pointer("public_signals");
+  if (circuit.format() == Format::zokrates && signals->source().contains("\"0x")) {
+    return read_zokrates_inputs(*signals, pointer, findings);
+  }
+  return read_signals(*signals, pointer, circuit.public_signals(), findings);
+}
+
+/// A proof of ZoKrates contains its signals. Any that are given beside it must be the same.
+ZokratesProof read_with_inputs(const Circuit& circuit, Members& members, Findings& findings) {
+  const auto json = members.required("proof");
+  if (!json) return {};
+  ZokratesProof file = read_zokrates_proof(*json, members.pointer("proof"), findings);
+  const std::string inputs = members.pointer("proof") + "/inputs";
+  findings.expect_signals(inputs, file.inputs.size(), circuit.public_signals());
+  if (members.optional("public_signals") &&
+      read_statement(circuit, members, findings) != file.inputs) {
+    findings.flaw(inputs, "the proof is for other public signals than the given ones");
+  }
+  return file;
+}
+
+Result<Presentation> read_groth16(const Circuit& circuit, Members& members, Findings& findings) {
+  const Circuit::State& key = circuit.state();
+  ExtendedProof proof;
+  std::vector<Fr> signals;
+  if (key.format == Format::zokrates) {
+    ZokratesProof file = read_with_inputs(circuit, members, findings);
+    proof.plain = file.proof;
+    signals = std::move(file.inputs);
+  } else {
+    if (key.format != Format::snarkjs) {
+      proof = read_binary_proof(circuit, members, findings);
+    } else if (const auto json = members.required("proof")) {
+      proof.plain = read_snarkjs_proof(*json, members.pointer("proof"), findings);
+    }
+    signals = read_statement(circuit, members, findings);
   }
   VCP_TRY(findings.shapes());
-  presentation.flaw = findings.first_flaw();
-  return presentation;
-}
-
-Outcome outcome_of(Verdict verdict) {
-  if (verdict == Verdict::valid) return {.valid = true, .reason = {}};
-  return {.valid = false, .reason = std::string(to_string(verdict))};
-}
-
-bool is_flawed(const Presentation& presentation) { return !presentation.flaw.empty(); }
-
-/// Adds advice to the outcome of an invalid receipt if it verifies under the other decoding.
-Outcome explain(const Presentation& presentation, Outcome outcome) {
-  if (outcome.valid || !presentation.alternative) return outcome;
-  const auto& [other, advice] = *presentation.alternative;
-  if (!verify(other).valid) return outcome;
-  return {.valid = false, .reason = advice.pointer + ": " + advice.detail, .misread = advice};
-}
-
-/// The presentations that have no flaw and share one key.
-struct KeyGroup {
-  PreparedKey key;
-  std::vector<std::size_t> members;
-  std::vector<Claim> claims;
-};
-
-std::vector<KeyGroup> group_by_key(std::span<const Presentation> presentations) {
-  std::vector<KeyGroup> groups;
-  for (std::size_t i = 0; i < presentations.size(); ++i) {
-    if (is_flawed(presentations[i])) continue;
-    const PreparedKey& key = *presentations[i].key;
-    auto group = std::ranges::find_if(
-        groups, [&](const KeyGroup& known) { return &known.key.verifier() == &key.verifier(); });
-    if (group == groups.end()) {
-      group = groups.insert(group, KeyGroup{.key = key, .members = {}, .claims = {}});
-    }
-    group->members.push_back(i);
-    group->claims.push_back({&presentations[i].proof, presentations[i].signals});
+  Presentation presentation{.key = std::get<PreparedKey>(key.proves),
+                            .proof = proof.plain,
+                            .signals = std::move(signals),
+                            .flaw = findings.first_flaw()};
+  if (findings.empty() && !key.commitments.empty()) {
+    presentation.committed =
+        std::make_shared<const Presentation::Committed>(Presentation::Committed{
+            .circuit = circuit,
+            .commitments = proof.commitments,
+            .hashed = hash_commitments(key.commitments, key.hash, proof.commitments,
+                                       presentation.signals)});
   }
-  return groups;
+  return presentation;
 }
 
 }  // namespace
@@ -163,29 +191,7 @@ Result<Presentation> read_presentation(const Circuit& circuit, const Value& obje
   if (const auto* zkvm = std::get_if<ZkvmProgram>(&state.proves)) {
     return read_zkvm(*zkvm, members, findings, output);
   }
-  return read_groth16(std::get<PreparedKey>(state.proves), state.format, members, findings);
-}
-
-Outcome verify(const Presentation& presentation) {
-  if (is_flawed(presentation)) return {.valid = false, .reason = presentation.flaw};
-  const Verdict verdict = verify(*presentation.key, presentation.proof, presentation.signals);
-  return explain(presentation, outcome_of(verdict));
-}
-
-std::vector<Outcome> verify_batch(std::span<const Presentation> presentations, Random& random) {
-  std::vector<Outcome> outcomes(presentations.size());
-  for (std::size_t i = 0; i < presentations.size(); ++i) {
-    outcomes[i].reason = presentations[i].flaw;
-    outcomes[i].is_unreadable = presentations[i].is_unreadable;
-  }
-  for (const KeyGroup& group : group_by_key(presentations)) {
-    const auto verdicts = verify_batch(group.key, group.claims, random);
-    for (std::size_t i = 0; i < verdicts.size(); ++i) {
-      const std::size_t at = group.members[i];
-      outcomes[at] = explain(presentations[at], outcome_of(verdicts[i]));
-    }
-  }
-  return outcomes;
+  return read_groth16(circuit, members, findings);
 }
 
 }  // namespace vcp::zk

@@ -14,24 +14,15 @@ namespace vcp::zk {
 
 namespace {
 
-std::shared_ptr<const Verifier> make_verifier(const VerifyingKey& key) {
+std::shared_ptr<const Verifier> make_verifier(const VerifyingKey& key, std::span<const G2> second) {
 #if defined(__x86_64__)
-  if (Adx::available()) return make_adx_verifier(key, Lanes::available());
+  if (Adx::available()) return make_adx_verifier(key, second, Lanes::available());
 #endif
-  return make_portable_verifier(key);
+  return make_portable_verifier(key, second);
 }
 
 Result<> check_g1(std::string name, const G1& point) {
   if (!on_curve(point)) return fail(Code::invalid, name + " of the key is not on the curve");
-  return {};
-}
-
-Result<> check_g2(std::string name, const G2& point) {
-  if (point.infinity) return fail(Code::invalid, name + " of the key is infinity");
-  if (!on_curve(point)) return fail(Code::invalid, name + " of the key is not on the curve");
-  if (!in_subgroup(point)) {
-    return fail(Code::invalid, name + " of the key is outside the subgroup of order r");
-  }
   return {};
 }
 
@@ -74,6 +65,15 @@ Result<> check(const VerifyingKey& key) {
 
 }  // namespace
 
+Result<> check_g2(const std::string& name, const G2& point) {
+  if (point.infinity) return fail(Code::invalid, name + " of the key is infinity");
+  if (!on_curve(point)) return fail(Code::invalid, name + " of the key is not on the curve");
+  if (!in_subgroup(point)) {
+    return fail(Code::invalid, name + " of the key is outside the subgroup of order r");
+  }
+  return {};
+}
+
 bool is_development(const VerifyingKey& key) {
   static const G1 alpha = development_secret("alpha") * G1::generator();
   return key.alpha == alpha;
@@ -103,18 +103,23 @@ std::string_view to_string(Verdict verdict) {
 
 std::size_t PreparedKey::public_signals() const { return verifier_->public_signals(); }
 
-Result<PreparedKey> prepare(const VerifyingKey& key) {
+Result<PreparedKey> prepare_extended(const VerifyingKey& key, std::span<const G2> second) {
   VCP_TRY(check(key));
-  return PreparedKey(make_verifier(key));
+  return PreparedKey(make_verifier(key, second));
 }
 
+Result<PreparedKey> prepare(const VerifyingKey& key) { return prepare_extended(key, {}); }
+
 Verdict verify(const PreparedKey& key, const Proof& proof, std::span<const Fr> signals) {
-  return key.verifier().verify(proof, signals);
+  return key.verifier().verify({.proof = &proof, .signals = signals});
 }
 
 std::vector<Verdict> verify_batch(const PreparedKey& key, std::span<const Claim> claims,
                                   Random& random) {
-  return key.verifier().verify_batch(claims, random);
+  std::vector<ExtendedClaim> plain;
+  plain.reserve(claims.size());
+  for (const auto& [proof, signals] : claims) plain.push_back({.proof = proof, .signals = signals});
+  return key.verifier().verify_batch(plain, random);
 }
 
 }  // namespace vcp::zk

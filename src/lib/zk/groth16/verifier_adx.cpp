@@ -6,8 +6,9 @@
 
 namespace vcp::zk {
 
-std::shared_ptr<const Verifier> make_adx_verifier(const VerifyingKey& key, bool lanes) {
-  return std::make_shared<VerifierOn<Adx>>(key, lanes ? &miller_loops_by_eight : nullptr);
+std::shared_ptr<const Verifier> make_adx_verifier(const VerifyingKey& key,
+                                                  std::span<const G2> second, bool lanes) {
+  return std::make_shared<VerifierOn<Adx>>(key, second, lanes ? &miller_loops_by_eight : nullptr);
 }
 
 }  // namespace vcp::zk

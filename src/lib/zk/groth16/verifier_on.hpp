@@ -8,6 +8,7 @@
 #include "field/multiexp.hpp"
 #include "field/pairing.hpp"
 #include "side_by_side.hpp"
+#include "vcp/base/check.hpp"
 #include "verifier.hpp"
 
 namespace vcp::zk {
@@ -17,7 +18,7 @@ template <class Isa>
 class VerifierOn final : public Verifier {
  public:
   /// If `by_eight` is null, batches are verified without SIMD.
-  VerifierOn(const VerifyingKey& key, BatchMillerLoops* by_eight)
+  VerifierOn(const VerifyingKey& key, std::span<const G2> second, BatchMillerLoops* by_eight)
       : by_eight_(by_eight),
         filler_{.a = key.alpha, .b = key.beta, .c = {}},
         alpha_beta_(pairing(Point(key.alpha), TwistAffine(key.beta))),
@@ -27,29 +28,34 @@ class VerifierOn final : public Verifier {
     std::vector<Point> bases(key.ic.begin(), key.ic.end());
     bases.emplace_back(key.alpha);
     bases_ = odd_multiples(std::span<const Point>(bases), kTableWidth);
+    for (const G2& point : second) second_.emplace_back(TwistAffine(point));
   }
 
   [[nodiscard]] std::size_t public_signals() const override { return bases_.size() - 2; }
 
-  [[nodiscard]] Verdict verify(const Proof& proof, std::span<const Fr> signals) const override {
-    const Verdict verdict = inspect(proof, signals);
+  [[nodiscard]] Verdict verify(const ExtendedClaim& claim) const override {
+    const Verdict verdict = inspect(claim);
     if (verdict != Verdict::valid) return verdict;
+    const Proof& proof = *claim.proof;
+    Jacobian<F> input = input_sum(claim.signals);
+    if (claim.extension != nullptr) input = input + Point(claim.extension->input);
     MillerLoop<F> loop;
     loop.add(Point(proof.a), TwistAffine(proof.b));
     const std::array<FixedTerm, 2> terms = {
-        {{-input_sum(signals), &gamma_}, {-Jacobian<F>::of(Point(proof.c)), &delta_}}};
+        {{-input, &gamma_}, {-Jacobian<F>::of(Point(proof.c)), &delta_}}};
     add_fixed(loop, terms);
     const Ext12<F> f = loop.run();
     if (!loop.in_subgroup(0)) return Verdict::b_outside_subgroup;
-    return final_exponentiation(f) == alpha_beta_ ? Verdict::valid : Verdict::equation_fails;
+    const bool holds = final_exponentiation(f) == alpha_beta_ && second_equation_holds(claim);
+    return holds ? Verdict::valid : Verdict::equation_fails;
   }
 
-  [[nodiscard]] std::vector<Verdict> verify_batch(std::span<const Claim> claims,
+  [[nodiscard]] std::vector<Verdict> verify_batch(std::span<const ExtendedClaim> claims,
                                                   Random& random) const override {
     std::vector<Verdict> verdicts;
     std::vector<std::size_t> well_formed;
-    for (const auto& [proof, signals] : claims) {
-      verdicts.push_back(inspect(*proof, signals));
+    for (const ExtendedClaim& claim : claims) {
+      verdicts.push_back(inspect(claim));
       if (verdicts.back() == Verdict::valid) well_formed.push_back(verdicts.size() - 1);
     }
     verify_subset(claims, well_formed, verdicts, random);
@@ -91,8 +97,10 @@ class VerifierOn final : public Verifier {
   }
 
   /// Runs all checks that need no pairing.
-  [[nodiscard]] Verdict inspect(const Proof& proof, std::span<const Fr> signals) const {
-    if (signals.size() != public_signals()) return Verdict::signal_count;
+  [[nodiscard]] Verdict inspect(const ExtendedClaim& claim) const {
+    VCP_CHECK((claim.extension == nullptr ? 0 : claim.extension->terms.size()) == second_.size());
+    const Proof& proof = *claim.proof;
+    if (claim.signals.size() != public_signals()) return Verdict::signal_count;
     if (proof.a.infinity || proof.b.infinity || proof.c.infinity) return Verdict::infinity;
     if (!zk::on_curve(Point(proof.a))) return Verdict::a_off_curve;
     if (!zk::on_curve(TwistAffine(proof.b))) return Verdict::b_off_curve;
@@ -110,6 +118,18 @@ class VerifierOn final : public Verifier {
                   kTableWidth);
   }
 
+  [[nodiscard]] bool second_equation_holds(const ExtendedClaim& claim) const {
+    if (claim.extension == nullptr) return true;
+    std::vector<FixedTerm> terms;
+    terms.reserve(second_.size());
+    for (std::size_t j = 0; j < second_.size(); ++j) {
+      terms.push_back({Jacobian<F>::of(Point(claim.extension->terms[j])), &second_[j]});
+    }
+    MillerLoop<F> loop;
+    add_fixed(loop, terms);
+    return final_exponentiation(loop.run()) == Ext12<F>::one();
+  }
+
   /// Adds `terms` to the loop, using a single inversion. Skips infinity, whose pairing is one.
   static void add_fixed(MillerLoop<F>& loop, std::span<const FixedTerm> terms) {
     std::vector<F> inverses;
@@ -125,10 +145,10 @@ class VerifierOn final : public Verifier {
 
   /// Sets the verdicts of the claims with the indices in `numbers`. All are valid if their
   /// combination holds; otherwise each half is verified recursively.
-  void verify_subset(std::span<const Claim> claims, std::span<const std::size_t> numbers,
+  void verify_subset(std::span<const ExtendedClaim> claims, std::span<const std::size_t> numbers,
                      std::span<Verdict> verdicts, Random& random) const {
     if (numbers.size() < kMinBatchSize) {
-      for (const std::size_t n : numbers) verdicts[n] = verify(*claims[n].proof, claims[n].signals);
+      for (const std::size_t n : numbers) verdicts[n] = verify(claims[n]);
       return;
     }
     if (combination_holds(claims, numbers, random)) return;
@@ -140,8 +160,8 @@ class VerifierOn final : public Verifier {
   /// Returns true if every Bᵢ has order r and, for random rᵢ,
   /// Π e(rᵢAᵢ, Bᵢ) = e(Σrᵢ·α, β) · e(Σrᵢ·Lᵢ, γ) · e(Σrᵢ·Cᵢ, δ),
   /// where Lᵢ is the input sum of claim i. The left side may be padded with pairs (rᵢα, β), whose
-  /// extra rᵢ are then included in the first sum on the right.
-  [[nodiscard]] bool combination_holds(std::span<const Claim> claims,
+  /// extra rᵢ are then included in the first sum on the right. Second equations join the product.
+  [[nodiscard]] bool combination_holds(std::span<const ExtendedClaim> claims,
                                        std::span<const std::size_t> numbers, Random& random) const {
     const bool eights = by_eight_ != nullptr && numbers.size() >= kMinBatchSizeForLanes;
     const std::vector<Weight> r =
@@ -152,13 +172,33 @@ class VerifierOn final : public Verifier {
     const std::size_t inputs = sums.size() - 1;
     const auto tables = std::span(bases_);
     const auto scalars = std::span<const Split>(sums);
-    const std::array<FixedTerm, 3> terms = {
-        {{-straus(tables.first(inputs), scalars.first(inputs), kTableWidth), &gamma_},
-         {-combined_c(claims, numbers, r), &delta_},
-         {-straus(tables.last(1), scalars.last(1), kTableWidth), &beta_}}};
+    Jacobian<F> input = straus(tables.first(inputs), scalars.first(inputs), kTableWidth);
+    std::vector<FixedTerm> terms;
+    if (!second_.empty()) {
+      input =
+          input + combined(numbers, r, [&](std::size_t n) { return claims[n].extension->input; });
+      terms = combined_second_equations(claims, numbers, random);
+    }
+    terms.push_back({-input, &gamma_});
+    terms.push_back(
+        {-combined(numbers, r, [&](std::size_t n) { return claims[n].proof->c; }), &delta_});
+    terms.push_back({-straus(tables.last(1), scalars.last(1), kTableWidth), &beta_});
     MillerLoop<F> loop;
     add_fixed(loop, terms);
     return final_exponentiation(*f * loop.run()) == Ext12<F>::one();
+  }
+
+  /// Draws new weights, because with the rᵢ, the errors of a proof's two equations could cancel.
+  [[nodiscard]] std::vector<FixedTerm> combined_second_equations(
+      std::span<const ExtendedClaim> claims, std::span<const std::size_t> numbers,
+      Random& random) const {
+    const std::vector<Weight> weights = draw(numbers.size(), random);
+    std::vector<FixedTerm> terms;
+    for (std::size_t j = 0; j < second_.size(); ++j) {
+      const auto term = [&](std::size_t n) { return claims[n].extension->terms[j]; };
+      terms.push_back({combined(numbers, weights, term), &second_[j]});
+    }
+    return terms;
   }
 
   static std::vector<Weight> draw(std::size_t count, Random& random) {
@@ -170,7 +210,7 @@ class VerifierOn final : public Verifier {
 
   /// Returns the product of the Miller loops of (rᵢAᵢ, Bᵢ), or nullopt if some Bᵢ does not have
   /// order r.
-  static std::optional<Ext12<F>> product(std::span<const Claim> claims,
+  static std::optional<Ext12<F>> product(std::span<const ExtendedClaim> claims,
                                          std::span<const std::size_t> numbers,
                                          std::span<const Weight> r) {
     MillerLoop<F> loop;
@@ -186,7 +226,7 @@ class VerifierOn final : public Verifier {
   }
 
   /// Computes product() eight pairs at a time, padding the last group with pairs (rᵢα, β).
-  [[nodiscard]] std::optional<Ext12<F>> product_by_eight(std::span<const Claim> claims,
+  [[nodiscard]] std::optional<Ext12<F>> product_by_eight(std::span<const ExtendedClaim> claims,
                                                          std::span<const std::size_t> numbers,
                                                          std::span<const Weight> r) const {
     std::vector<ScaledPair> pairs;
@@ -202,7 +242,7 @@ class VerifierOn final : public Verifier {
     return Ext12<F>{fp6(0), fp6(3)};
   }
 
-  static std::vector<Point> multiples_of_a(std::span<const Claim> claims,
+  static std::vector<Point> multiples_of_a(std::span<const ExtendedClaim> claims,
                                            std::span<const std::size_t> numbers,
                                            std::span<const Weight> r) {
     std::vector<Point> points;
@@ -217,12 +257,14 @@ class VerifierOn final : public Verifier {
     return to_affine(std::span<const Jacobian<F>>(multiples));
   }
 
-  static Jacobian<F> combined_c(std::span<const Claim> claims, std::span<const std::size_t> numbers,
-                                std::span<const Weight> r) {
+  /// Returns Σ rᵢ·point_of(numbers[i]).
+  template <class PointOf>
+  static Jacobian<F> combined(std::span<const std::size_t> numbers, std::span<const Weight> r,
+                              const PointOf& point_of) {
     std::vector<Point> points;
     std::vector<std::uint64_t> scalars;
     for (std::size_t i = 0; i < numbers.size(); ++i) {
-      points.emplace_back(claims[numbers[i]].proof->c);
+      points.emplace_back(point_of(numbers[i]));
       points.push_back(phi(points.back()));
       scalars.push_back(r[i].a);
       scalars.push_back(r[i].b);
@@ -231,7 +273,7 @@ class VerifierOn final : public Verifier {
   }
 
   /// Returns the scalars for IC₀, IC₁, …, followed by the scalar for α.
-  [[nodiscard]] std::vector<Split> combined_scalars(std::span<const Claim> claims,
+  [[nodiscard]] std::vector<Split> combined_scalars(std::span<const ExtendedClaim> claims,
                                                     std::span<const std::size_t> numbers,
                                                     std::span<const Weight> r) const {
     std::vector<S> sums(public_signals() + 2, S::zero());
@@ -255,6 +297,7 @@ class VerifierOn final : public Verifier {
   FixedLines<F> beta_;
   FixedLines<F> gamma_;
   FixedLines<F> delta_;
+  std::vector<FixedLines<F>> second_;
   std::vector<OddMultiples<F>> bases_;  ///< tables for the IC points, followed by α
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "field/pairing.hpp"
 #include "formats/circom.hpp"
-#include "formats/snarkjs.hpp"
+#include "formats/tools/snarkjs.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/zk/setup.hpp"
 

@@ -64,7 +64,8 @@ Result<PutCircuit> store_circuit(ProofState& api, const http::Request& request) 
                   .format = circuit.format(),
                   .public_signals = static_cast<std::uint32_t>(circuit.public_signals()),
                   .created_at = api.now(),
-                  .development_key = circuit.has_development_key()},
+                  .development_key = circuit.has_development_key(),
+                  .hash_to_field = circuit.hash_to_field()},
       .pin = std::move(pin)};
 }
 
@@ -111,6 +112,21 @@ Schema snarkjs_key_schema() {
       .required("IC", Schema::array(point).at_least(1).at_most(4'097));
 }
 
+Schema zokrates_key_schema() {
+  const Schema point = Schema::array(Schema::any());
+  return Schema::object()
+      .help("verification.key from ZoKrates.")
+      .other_members(false)
+      .optional("scheme", Schema::string().with("const", "g16"))
+      .optional("curve", Schema::string().with("const", "bn128"))
+      .required("alpha", point)
+      .required("beta", point)
+      .required("gamma", point)
+      .required("delta", point)
+      .required("gamma_abc", Schema::array(point).at_least(1).at_most(4'097))
+      .optional("raw", Schema::any().help("Ignored."));
+}
+
 Schema circuit_registration_schema() {
   constexpr std::array<std::string_view, 2> kBinaryFormats{"gnark", "arkworks"};
   const auto only = [](std::string_view format) -> Schema {
@@ -120,16 +136,24 @@ Schema circuit_registration_schema() {
     return Schema::object().other_members(false).required("format", format).required(name, key);
   };
   const Schema program_id = Schema::string().pattern("^(0x)?[0-9a-fA-F]{64}$");
+  const Schema hash = Schema::choice(names_of(zk::HashToField{}))
+                          .help(
+                              "Only for gnark: the hash with which the prover turns commitments "
+                              "into signals. If the key has any, it is part of the circuit's id.");
   return Schema::any()
       .help(
-          "For snarkjs, verification_key.json, either directly or as `key`. For gnark and "
+          "For snarkjs and ZoKrates, the JSON of the key, either directly or as `key`. For gnark "
+          "and "
           "arkworks, the key as the tool serializes it, compressed or not. For RISC Zero and SP1, "
           "the program's id.")
       .any_of(Schema::named("SnarkjsKey"))
       .any_of(form(only("snarkjs"), "key", Schema::named("SnarkjsKey")))
-      .any_of(form(Schema::choice(kBinaryFormats), "key", Schema::named("Base64")))
+      .any_of(form(Schema::choice(kBinaryFormats), "key", Schema::named("Base64"))
+                  .optional("hash_to_field", hash))
       .any_of(form(only("risc0"), "image_id", program_id))
-      .any_of(form(only("sp1"), "program_vkey", program_id));
+      .any_of(form(only("sp1"), "program_vkey", program_id))
+      .any_of(Schema::named("ZokratesKey"))
+      .any_of(form(only("zokrates"), "key", Schema::named("ZokratesKey")));
 }
 
 }  // namespace
@@ -166,6 +190,7 @@ void add_circuit_endpoints(Endpoints& endpoints) {
 
   endpoints.define("CircuitRegistration", circuit_registration_schema());
   endpoints.define("SnarkjsKey", snarkjs_key_schema());
+  endpoints.define("ZokratesKey", zokrates_key_schema());
   endpoints.define("Circuit",
                    response_schema("Nodes can generate proofs for a snarkjs circuit once its "
                                    "proving key and witness generator have been uploaded.",

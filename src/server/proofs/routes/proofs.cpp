@@ -50,6 +50,7 @@ Result<zk::Presentation> parse_presentation(const zk::Circuit& circuit, const Va
                                             Fields& fields) {
   static_cast<void>(fields.value("proof"));
   static_cast<void>(fields.value(zk::statement_member(circuit.format())));
+  if (circuit.format() == zk::Format::gnark) static_cast<void>(fields.value("public_witness"));
   fields.finish();
   auto presentation = zk::read_presentation(circuit, object);
   if (!presentation) {
@@ -218,6 +219,10 @@ Async<Handled> get_proof(ProofState& api, http::Request& request) {
 Schema with_statement(Schema object) {
   return object.required("proof", Schema::named("ProofData"))
       .optional("public_signals", Schema::named("PublicSignals"))
+      .optional(
+          "public_witness",
+          Schema::string().help("For gnark, instead of `public_signals`: the bytes of the public "
+                                "witness. Never send the full witness, which has the secrets."))
       .optional("journal", Schema::named("PublicBytes"))
       .optional("public_values", Schema::named("PublicBytes"));
 }
@@ -238,14 +243,18 @@ void define_proof_requests(Endpoints& endpoints) {
   endpoints.define("ProofStatement",
                    with_statement(Schema::object())
                        .help("A proof and what it proves: `public_signals` for a key, `journal` "
-                             "for RISC Zero, `public_values` for SP1."));
+                             "for RISC Zero, `public_values` for SP1. A proof of ZoKrates contains "
+                             "its signals, so `public_signals` is optional."));
   endpoints.define(
       "ProofData",
       Schema::any().help(
-          "For snarkjs, the object in proof.json. For gnark, arkworks and SP1, the proof's bytes; "
+          "For snarkjs and ZoKrates, the object in proof.json. For gnark, arkworks and SP1, the "
+          "proof's bytes; "
           "for RISC Zero, those of the seal. Bytes are base64, or hexadecimal digits after `0x`."));
   endpoints.define("PublicSignals",
-                   Schema::array(Schema::string().pattern("^(0|[1-9][0-9]*)$")).at_most(4'096));
+                   Schema::array(Schema::string().pattern("^(0|[1-9][0-9]*|0x[0-9a-f]{64})$"))
+                       .at_most(4'096)
+                       .help("Decimal numbers. Only those for ZoKrates may be hexadecimal."));
   endpoints.define(
       "PublicBytes",
       Schema::string().help("Base64, or hexadecimal digits after `0x`. If a receipt would be valid "

@@ -54,13 +54,18 @@ struct Form {
   const char* format;
   const char* suffix;
   std::size_t count_at;  // where the key's count of IC stands
+  const char* circuit = "cubic";
 };
 
-void PrintTo(const Form& form, std::ostream* out) { *out << form.format << form.suffix; }
+void PrintTo(const Form& form, std::ostream* out) {
+  *out << form.format << form.suffix << form.circuit;
+}
 
 class BinaryForm : public ::testing::TestWithParam<Form> {
  protected:
-  Encoded intact() const { return encoded(GetParam().format, GetParam().suffix); }
+  Encoded intact() const {
+    return encoded(GetParam().format, GetParam().suffix, GetParam().circuit);
+  }
 };
 
 TEST_P(BinaryForm, ProofOfStockToolsHolds) {
@@ -111,7 +116,8 @@ TEST_P(BinaryForm, ProofCutAnywhereIsInvalid) {
   Encoded cut = original;
   while (!cut.proof.empty()) {
     cut.proof.pop_back();
-    if (cut.proof.size() == points) continue;  // gnark's form before it had commitments
+    // gnark's form before it had commitments
+    if (cut.proof.size() == points && circuit.commitments() == 0) continue;
     EXPECT_FALSE(fixture::outcome(circuit, cut.proof_body()).valid) << cut.proof.size();
   }
 }
@@ -143,6 +149,8 @@ TEST_P(BinaryForm, KeyThatIsNoBase64IsRefused) {
 
 INSTANTIATE_TEST_SUITE_P(Libraries, BinaryForm,
                          ::testing::Values(Form{"gnark", "", 288}, Form{"gnark", "_raw", 576},
+                                           Form{"gnark", "", 288, "committed"},
+                                           Form{"gnark", "_raw", 576, "layered"},
                                            Form{"arkworks", "", 224},
                                            Form{"arkworks", "_raw", 448}));
 
@@ -162,21 +170,6 @@ TEST_P(Library, CompressedProofHoldsUnderTheKeyInFull) {
 INSTANTIATE_TEST_SUITE_P(Libraries, Library, ::testing::Values("gnark", "arkworks"));
 
 // What is gnark's alone.
-
-TEST(Gnark, KeyWithCommitmentsIsRefusedByName) {
-  EXPECT_THAT(key_error(encoded("gnark", "", "committed")),
-              HasSubstr("commitments are not supported"));
-}
-
-TEST(Gnark, KeyInFullWithCommitmentsIsRefusedByName) {
-  EXPECT_THAT(key_error(encoded("gnark", "_raw", "committed")),
-              HasSubstr("commitments are not supported"));
-}
-
-TEST(Gnark, ProofWithCommitmentsIsRefusedByName) {
-  EXPECT_THAT(proof_error(encoded("gnark", ""), encoded("gnark", "", "committed").proof),
-              HasSubstr("commitments are not supported"));
-}
 
 TEST(Gnark, ProofOfCommitmentsWithoutCommitmentsIsRefused) {
   std::string proof = encoded("gnark", "").proof;

@@ -6,6 +6,7 @@
 
 #include "fixture.hpp"
 #include "formats/binary.hpp"
+#include "formats/tools/gnark.hpp"
 #include "formats/zkvm/receipt_releases.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -323,8 +324,8 @@ TEST(ReceiptReleases, EverySelectorIsTheDigestOfWhatItStandsFor) {
 TEST(ReceiptReleases, EveryKeyIsSafe) {
   for (const ReceiptRelease& release : receipt_releases()) {
     const std::string bytes = from_hex(release.key).value();
-    const auto key =
-        release.zkvm == Format::risc0 ? read_arkworks_key(bytes) : read_gnark_key(bytes);
+    const auto key = release.zkvm == Format::risc0 ? read_arkworks_key(bytes)
+                                                   : read_gnark_key(bytes).value().plain;
     ASSERT_TRUE(key) << key.error().message;
     const auto prepared = prepare(*key);
     ASSERT_TRUE(prepared) << prepared.error().message;

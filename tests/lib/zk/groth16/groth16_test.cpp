@@ -117,10 +117,10 @@ std::string name(const testing::TestParamInfo<Instructions>& instance) {
 
 /// The verifier for these instructions; none if this machine lacks them.
 std::shared_ptr<const Verifier> make_verifier(Instructions instructions, const VerifyingKey& key) {
-  if (instructions == Instructions::portable) return make_portable_verifier(key);
+  if (instructions == Instructions::portable) return make_portable_verifier(key, {});
 #if defined(__x86_64__)
   const bool lanes = instructions == Instructions::lanes;
-  if (Adx::available() && (!lanes || Lanes::available())) return make_adx_verifier(key, lanes);
+  if (Adx::available() && (!lanes || Lanes::available())) return make_adx_verifier(key, {}, lanes);
 #endif
   return nullptr;
 }
@@ -133,7 +133,7 @@ class ProofCheck : public testing::TestWithParam<Instructions> {
     if (!verifier_) GTEST_SKIP() << "no AVX-512";
   }
 
-  [[nodiscard]] Verdict verdict() const { return verifier_->verify(proof_, signals_); }
+  [[nodiscard]] Verdict verdict() const { return verifier_->verify({&proof_, signals_}); }
 
   SeededRandom random_{2};
   KnownTrapdoors setup_{kSignals, random_};
@@ -241,7 +241,7 @@ class BatchCheck : public ProofCheck {
     }
   }
   [[nodiscard]] std::vector<Verdict> verdicts() {
-    std::vector<Claim> claims;
+    std::vector<ExtendedClaim> claims;
     for (std::size_t i = 0; i < proofs_.size(); ++i) {
       claims.push_back({.proof = &proofs_[i], .signals = all_signals_[i]});
     }

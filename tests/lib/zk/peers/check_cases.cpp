@@ -117,6 +117,10 @@ class Verifications {
 
 using Check = std::function<Json(const Json&)>;
 
+Check hashing(HashToField hash) {
+  return [hash](const Json& t) { return hex(hash_to_field(hash, bytes(t["bytes"]))); };
+}
+
 std::map<std::string, Check> checks(Verifications& verifications) {
   return {
       {"verify", [&](const Json& t) { return verifications.check(t); }},
@@ -130,6 +134,9 @@ std::map<std::string, Check> checks(Verifications& verifications) {
       {"g2_mul", [](const Json& t) { return words(number<Fr>(t["k"]) * g2(t["a"])); }},
       {"g2_in_subgroup", [](const Json& t) { return Json(in_subgroup(g2(t["a"]))); }},
       {"pairing", pairing},
+      {"hash_default", hashing(HashToField::gnark_default)},
+      {"hash_keccak256", hashing(HashToField::keccak256)},
+      {"hash_sha256", hashing(HashToField::sha256)},
       {"decode_g1", [](const Json& t) { return decode(t, &PointReader::g1); }},
       {"decode_g2", [](const Json& t) { return decode(t, &PointReader::g2); }},
   };

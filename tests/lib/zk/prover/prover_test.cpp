@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "formats/snarkjs.hpp"
+#include "formats/tools/snarkjs.hpp"
 #include "lib/zk/formats/circom_bytes.hpp"
 #include "lib/zk/formats/fixture.hpp"
 #include "lib/zk/samples.hpp"
@@ -67,6 +67,10 @@ TEST_F(Proving, GivesAnotherProofEachTime) {
   EXPECT_EQ(first.signals, second.signals);
   EXPECT_NE(first.proof.a, second.proof.a);
   EXPECT_NE(first.proof.c, second.proof.c);
+  // With only one random scalar, e(A, B) would be the same, and would identify the witness.
+  const std::array<PairingTerm, 2> quotient = {
+      {{first.proof.a, first.proof.b}, {-second.proof.a, second.proof.b}}};
+  EXPECT_FALSE(pairing_product_is_one(quotient));
 }
 
 TEST_F(Proving, IsTheSameWithEitherInstructionSet) {

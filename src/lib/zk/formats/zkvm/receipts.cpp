@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "formats/binary.hpp"
+#include "formats/tools/gnark.hpp"
+#include "formats/unsupported.hpp"
 #include "receipt_releases.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -32,8 +34,8 @@ std::string bytes_of(std::string_view hex) { return from_hex(hex).value(); }
 /// Prepares a built-in key. This cannot fail, because the tests prepare every key in the table.
 PreparedKey prepare_released(const ReceiptRelease& release) {
   const std::string bytes = bytes_of(release.key);
-  const auto key = release.zkvm == Format::risc0 ? read_arkworks_key(bytes) : read_gnark_key(bytes);
-  return prepare(key.value()).value();
+  if (release.zkvm == Format::risc0) return prepare(read_arkworks_key(bytes).value()).value();
+  return prepare_with_commitments(read_gnark_key(bytes).value()).value();
 }
 
 using Signals = std::expected<std::vector<Fr>, std::string>;
@@ -166,6 +168,7 @@ Presentation read_receipt(const ReceiptVerifiers& verifiers, const Program& prog
   }
   const ReceiptRelease* const release = find_release(program.zkvm, seal);
   if (release == nullptr) {
+    if (auto other = name_unsupported_proof(program.zkvm, seal)) return flawed(std::move(*other));
     return flawed("no known release of " + std::string(display_name(program.zkvm)) +
                   " has the selector " + to_hex(selector));
   }

@@ -142,8 +142,10 @@ func fixture(s setup, assignment frontend.Circuit) object {
 
 func writeFixtures(path string) {
 	content := must(json.MarshalIndent(object{
-		"cubic":     fixture(newSetup(&cubic{}), cubicAssignment()),
-		"committed": fixture(newSetup(&committed{}), &committed{Y: 49, X: 7}),
+		"cubic":       fixture(newSetup(&cubic{}), cubicAssignment()),
+		"committed":   fixture(newSetup(&committed{}), &committed{Y: 49, X: 7}),
+		"layered":     layeredFixture(),
+		"unsupported": unsupportedKeys(),
 	}, "", " "))
 	if err := os.WriteFile(path, append(content, '\n'), 0o644); err != nil {
 		log.Fatal(err)
@@ -328,6 +330,10 @@ func printCases(count int) {
 		p.subgroup()
 		p.pairing()
 		p.compression()
+	}
+	p.digests()
+	for range 3 + count/200 {
+		p.commitments()
 	}
 }
 

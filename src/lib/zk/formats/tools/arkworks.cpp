@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "binary.hpp"
-#include "points.hpp"
+#include "formats/binary.hpp"
+#include "formats/points.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::zk {

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "formats/unsupported.hpp"
 #include "vcp/zk/prover.hpp"
 
 namespace vcp::zk {
@@ -112,8 +113,9 @@ void expect_groth16(Members& members, Reader& reader, Findings& findings, bool r
   if (!name) {
     findings.shape(members.pointer("protocol"), "must be a string");
   } else if (*name != "groth16" && *name != "groth") {
-    reader.wrong(members.pointer("protocol"),
-                 "must be \"groth16\", or \"groth\" for old snarkjs versions");
+    reader.wrong(
+        members.pointer("protocol"),
+        "must be \"groth16\", or \"groth\" for old snarkjs versions" + not_supported(*value));
   }
 }
 
@@ -125,7 +127,7 @@ void expect_bn128(Members& members, Reader& reader, Findings& findings) {
   if (!name) {
     findings.shape(members.pointer("curve"), "must be a string");
   } else if (*name != "bn128") {
-    reader.wrong(members.pointer("curve"), "must be \"bn128\"");
+    reader.wrong(members.pointer("curve"), "must be \"bn128\"" + not_supported(*value));
   }
 }
 
@@ -183,12 +185,13 @@ Proof read_snarkjs_proof(const Value& json, const std::string& pointer, Findings
   Members members(json, pointer, findings);
   Proof proof;
   if (!json.is(Kind::object)) return proof;
-  Reader reader(findings, false);
+  // A PLONK proof has the wrong shape anyway, and its protocol should be the first error.
+  Reader reader(findings, !json.find("pi_a"));
+  expect_groth16(members, reader, findings, false);
+  expect_bn128(members, reader, findings);
   proof.a = reader.g1(members, "pi_a");
   proof.b = reader.g2(members, "pi_b");
   proof.c = reader.g1(members, "pi_c");
-  expect_groth16(members, reader, findings, false);
-  expect_bn128(members, reader, findings);
   members.reject_unknown();
   return proof;
 }
@@ -201,10 +204,7 @@ std::vector<Fr> read_signals(const Value& json, const std::string& pointer, std:
     return signals;
   }
   Reader reader(findings, false);
-  if (json.size() != count) {
-    findings.flaw(pointer, "there are " + std::to_string(json.size()) +
-                               " public signals, but the circuit has " + std::to_string(count));
-  }
+  findings.expect_signals(pointer, json.size(), count);
   signals.reserve(count);
   std::size_t index = 0;
   for (const json::Item& item : json) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "findings.hpp"
+#include "formats/findings.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/zk/groth16.hpp"
 
