@@ -147,6 +147,13 @@ TEST_F(HttpTest, ARedirectToTheSameServerGetsTheSameRequest) {
   EXPECT_TRUE(second.ends_with("\r\n\r\n{}"));
 }
 
+TEST_F(HttpTest, TheLocationOfACreatedResourceIsNotARedirect) {
+  serve({http_answer("201 Created", "{}", "Location: /there\r\n")});
+  auto response = send({.verb = Verb::post, .target = "/here"});
+  ASSERT_TRUE(response) << response.error().message;
+  EXPECT_EQ(response->status, 201U);
+}
+
 TEST_F(HttpTest, ARedirectElsewhereIsNamedAndNotFollowed) {
   ScriptedServer other({http_answer("200 OK", "")});
   serve({http_answer("308 Permanent Redirect", "", "Location: " + other.url() + "/here\r\n")});

@@ -246,6 +246,9 @@ void Transfer::cancel() {
 }
 
 std::string Transfer::redirect() const {
+  long status = 0;
+  curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);
+  if (status / 100 != 3) return "";  // Recent versions of libcurl also report a 201's Location.
   const char* url = nullptr;
   curl_easy_getinfo(easy_, CURLINFO_REDIRECT_URL, &url);
   return url != nullptr ? url : "";
