@@ -2,6 +2,7 @@
 #include "vcp/store/memory.hpp"
 
 #include <ranges>
+#include <tuple>
 #include <utility>
 
 namespace vcp::store {
@@ -37,9 +38,9 @@ Result<> MemoryBackend::scan(
   const auto range = std::ranges::subrange(all.lower_bound(first), end);
   const auto visited = [&visit](const auto& record) { return visit(record.first, record.second); };
   if (order == Order::ascending) {
-    std::ranges::find_if_not(range, visited);
+    std::ignore = std::ranges::find_if_not(range, visited);
   } else {
-    std::ranges::find_if_not(range | std::views::reverse, visited);
+    std::ignore = std::ranges::find_if_not(range | std::views::reverse, visited);
   }
   return {};
 }

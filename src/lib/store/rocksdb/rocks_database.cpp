@@ -45,6 +45,8 @@ rocksdb::CompressionType compression() {
 
 rocksdb::ColumnFamilyOptions column_family_options() {
   rocksdb::BlockBasedTableOptions table;
+  // Releases contain RocksDB 7.8, which cannot read the default format of later versions.
+  table.format_version = 5;
   table.block_cache = rocksdb::NewLRUCache(kBlockCacheBytes);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
   table.cache_index_and_filter_blocks = true;

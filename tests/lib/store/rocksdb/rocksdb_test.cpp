@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <thread>
@@ -40,6 +41,16 @@ TEST_F(RocksDbTest, IsThereAfterClosingAndReopening) {
   const auto reopened = open_good(store());
   EXPECT_EQ(read_ledger(*reopened, 50), Ledger::whole);
   EXPECT_EQ(last_commit(*reopened).value(), 50U);
+}
+
+TEST_F(RocksDbTest, WritesTablesInTheFormatOfTheOldestRocksDb) {
+  commit_ledger(*open_good(store()), 1, 50);
+  std::set<int> formats;
+  for (const auto& [name, bytes] : files_below(store())) {
+    // A table ends with its format in four little-endian bytes, and a magic number in eight.
+    if (name.ends_with(".sst")) formats.insert(bytes.at(bytes.size() - 12));
+  }
+  EXPECT_THAT(formats, testing::ElementsAre(5));
 }
 
 TEST_F(RocksDbTest, IsThereAfterKillAtAnyCommit) {
