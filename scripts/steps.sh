@@ -12,7 +12,7 @@ all_steps=(sources build quick api asan tsan slow tidy instructions compile fuzz
   vcp-build)
 long_steps=("${all_steps[@]}" costly repeats cmake suites browsers peers calls models learning wheels
   science scipy buckets surviving toolchain programs comparisons libraries workflows clusters
-  release asan-api tsan-api pgo)
+  conda release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick api)
 
@@ -33,6 +33,7 @@ declare -A titles=(
   [costly]='The costliest cases of the slow tests'
   [repeats]='Black-box tests again, over TLS and on PostgreSQL'
   [cmake]='A plain CMake build without optional libraries'
+  [conda]="The unit tests with conda-forge's compiler and libraries, without systemd or WASI"
   [suites]="WebAssembly's own test suites"
   [browsers]='The sandbox in Chromium and Firefox'
   [peers]='Proofs compared with snarkjs, ZoKrates, arkworks and gnark'
@@ -172,6 +173,24 @@ step_cmake() {
     -DVCP_WITH_POSTGRESQL=OFF -DVCP_WITH_SYSTEMD=OFF -DVCP_WITH_TCMALLOC=OFF
   cmake --build "$directory" --parallel "$jobs"
   "$python" "$root/bench/load/smoke.py" --bin-dir "$directory/bin"
+}
+
+step_conda() {
+  local packages=$root/cmake/environment.yml name
+  if ! command -v micromamba >/dev/null; then
+    echo 'Skipped: the build with conda-forge: no micromamba'
+    return
+  fi
+  # The build folder has this name too, because CMake keeps to the tools that it found first.
+  name=conda-$(sha256sum <"$packages" | cut -c 1-16)
+  export CONDA_PREFIX=$cache/$name PATH=$cache/$name/bin:$PATH
+  install_once "$CONDA_PREFIX" micromamba create --quiet --yes --prefix "$CONDA_PREFIX" --file "$packages"
+  # -Og compiles much sooner than the default.
+  cmake -S "$root" --preset conda -B "$root/build/$name" -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_FLAGS=-Og \
+    -DWASM_CLANG=OFF -DWASM_CLANGXX=OFF
+  build "$name"
+  run_ctest "$name" --label-regex unit --exclude-regex more_seeds
+  "$python" "$root/bench/load/smoke.py" --bin-dir "$root/build/$name/bin"
 }
 
 # checkout REPOSITORY COMMIT: fetches a commit from GitHub unless it is cached, and prints its

@@ -13,12 +13,11 @@ vcp_test(
   guarded_module.cpp
   r1cs/inference_test.cpp
   symbolic/instructions_test.cpp
-  programs_test.cpp
   symbolic/range_test.cpp
   random_test.cpp)
 target_link_libraries(test_wasm2r1cs PRIVATE vcp::circom)
 
-# Ordinary C, as clang compiles it at each level of optimisation. Without clang, the tests fail.
+# Ordinary C, as clang compiles it at each level of optimisation.
 set(programs "${CMAKE_CURRENT_BINARY_DIR}/programs")
 if(WASM_CLANG)
   add_custom_command(
@@ -29,6 +28,9 @@ if(WASM_CLANG)
     VERBATIM)
   add_custom_target(circuit_programs DEPENDS "${programs}/numbers-O2.wasm")
   add_dependencies(test_wasm2r1cs circuit_programs)
+  target_sources(test_wasm2r1cs PRIVATE programs_test.cpp)
+else()
+  vcp_missing_test(wasm2r1cs.programs "the C programs need clang and wasi-libc")
 endif()
 
 vcp_test_program(wasm_suite LONG LINKS vcp::wasm2r1cs vcp::circom
