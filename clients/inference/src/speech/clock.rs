@@ -4,6 +4,9 @@
 /// Containers round their times, and count samples that the decoder drops.
 pub const TOLERANCE_SECONDS: f64 = 0.2;
 
+const ADVICE: &str = "for a player's times, convert it with \
+                      `ffmpeg -i FILE -vn -af aresample=async=1:first_pts=0 recording.flac`";
+
 /// All times are in seconds.
 #[derive(Default)]
 pub struct Clock {
@@ -50,19 +53,30 @@ impl Clock {
     /// Describes the pauses that a player makes, but that the samples do not include.
     pub fn warning(&self) -> Option<String> {
         let delay = self.audio_start.zip(self.file_start).map(|(audio, file)| audio - file);
-        let late = delay
-            .filter(|&it| it > TOLERANCE_SECONDS)
-            .map(|it| format!("starts {it:.2} s into the file"));
-        let gap =
-            self.first_lag.or(self.first_gap).map(|place| format!("has a gap after {place:.2} s"));
-        let found = Vec::from_iter(late.into_iter().chain(gap)).join(" and ");
-        (!found.is_empty()).then(|| {
-            format!(
-                "the audio {found}, which the times leave out; for a player's times, convert it \
-                 with `ffmpeg -i FILE -vn -af aresample=async=1:first_pts=0 recording.flac`"
-            )
-        })
+        describe_pauses(delay, self.first_lag.or(self.first_gap))
     }
+
+    /// Describes the start of an Ogg file. Late audio without a video is a captured broadcast.
+    pub fn ogg_warning(&self, is_video: bool) -> Option<String> {
+        let start = self.file_start?;
+        if start < -TOLERANCE_SECONDS {
+            let extra = -start;
+            return Some(format!(
+                "the audio begins with {extra:.2} s that were cut away, which the words and times \
+                 include; {ADVICE}"
+            ));
+        }
+        describe_pauses(is_video.then_some(start), None)
+    }
+}
+
+fn describe_pauses(delay: Option<f64>, gap: Option<f64>) -> Option<String> {
+    let late = delay
+        .filter(|&it| it > TOLERANCE_SECONDS)
+        .map(|it| format!("starts {it:.2} s into the file"));
+    let gap = gap.map(|place| format!("has a gap after {place:.2} s"));
+    let found = Vec::from_iter(late.into_iter().chain(gap)).join(" and ");
+    (!found.is_empty()).then(|| format!("the audio {found}, which the times leave out; {ADVICE}"))
 }
 
 #[cfg(test)]

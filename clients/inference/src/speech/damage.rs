@@ -43,9 +43,47 @@ pub fn has_impossible_mp4_offset(file: &[u8]) -> bool {
         || wide_offsets(file).any(|it| it >= 1 << 31)
 }
 
+/// Returns the bytes that follow the metadata blocks of a FLAC file.
+pub fn flac_frames(file: &[u8]) -> Option<&[u8]> {
+    let mut rest = file.get(4..)?;
+    loop {
+        let (&[kind, a, b, c], content) = rest.split_first_chunk()?;
+        rest = content.get(u32::from_be_bytes([0, a, b, c]) as usize..)?;
+        if kind & 0x80 != 0 {
+            return Some(rest);
+        }
+    }
+}
+
+/// Returns the bytes after a WAV file's samples that belong to none of its chunks.
+pub fn after_wav_chunks(file: &[u8]) -> &[u8] {
+    let (mut rest, mut has_samples) = (file.get(12..).unwrap_or_default(), false);
+    while let [name, size, ..] = rest.as_chunks().0
+        && name != b"RIFF"
+        && name.iter().all(|byte| matches!(byte, b' '..=b'~'))
+        && let Some(after) = rest[8..].get(u32::from_le_bytes(*size) as usize..)
+    {
+        has_samples |= name == b"data";
+        // Not all programs pad a chunk of odd size.
+        rest = after.strip_prefix(b"\0").unwrap_or(after);
+    }
+    if has_samples { rest } else { &[] }
+}
+
 #[cfg(test)]
 mod tests {
+    use super::super::mutants::mutants;
     use super::*;
+
+    #[test]
+    fn blocks_and_chunks_are_skipped_whatever_their_sizes() {
+        let flac = b"fLaC\0\0\0\x01a\x81\0\0\x02bcrest";
+        let wav = b"RIFF....WAVEdata\x01\0\0\0a\0LIST\x01\0\0\0brest";
+        assert_eq!(flac_frames(flac).unwrap(), b"rest");
+        assert_eq!(after_wav_chunks(wav), b"rest");
+        assert!(mutants(flac).all(|it| it.ends_with(flac_frames(&it).unwrap_or_default())));
+        assert!(mutants(wav).all(|it| it.ends_with(after_wav_chunks(&it))));
+    }
 
     #[test]
     fn only_the_entries_of_a_table_count_as_offsets() {

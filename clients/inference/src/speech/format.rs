@@ -2,18 +2,20 @@
 //! Recognises the format of a recording by its first bytes. symphonia's own search would find
 //! packets of MP3 in any large file.
 
-use std::io::{Cursor, Read};
+use std::io::{self, Cursor, Read, Seek, SeekFrom};
 
 use symphonia::core::errors::Error;
 use symphonia::core::formats::{FormatOptions, FormatReader};
-use symphonia::core::io::{MediaSourceStream, MediaSourceStreamOptions, ReadOnlySource};
+use symphonia::core::io::{
+    MediaSource, MediaSourceStream, MediaSourceStreamOptions, ReadOnlySource,
+};
 use symphonia::default::formats::{
     AdtsReader, AiffReader, CafReader, FlacReader, IsoMp4Reader, MkvReader, MpaReader, OggReader,
     WavReader,
 };
 
 use super::damage::has_impossible_mp4_offset;
-use super::mp4::has_misread_flags;
+use super::mp4::{has_misread_flags, size_before_truncation};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Format {
@@ -74,12 +76,49 @@ impl Format {
             Self::Mp4 if has_misread_flags(file) => {
                 return Err(Error::Unsupported("the priority of a sample"));
             }
-            Self::Mp4 => Box::new(IsoMp4Reader::try_new(seekable(), options)?),
+            Self::Mp4 => {
+                let size = size_before_truncation(file).unwrap_or(file.len() as u64);
+                let source = Box::new(WithSize { content: Cursor::new(file), size });
+                let source = MediaSourceStream::new(source, Default::default());
+                Box::new(IsoMp4Reader::try_new(source, options)?)
+            }
             Self::Ogg => Box::new(OggReader::try_new(seekable(), options)?),
             // The outer length is often wrong, and adds nothing to that of the data. This one
             // means that it is unknown.
             Self::Wav => Box::new(WavReader::try_new(stream(b"RIFF\xff\xff\xff\xff"), options)?),
         })
+    }
+}
+
+/// A file that may claim more bytes than it has. symphonia reads nothing from a box of MP4 that
+/// extends beyond the size of its source.
+struct WithSize<'a> {
+    content: Cursor<&'a [u8]>,
+    size: u64,
+}
+
+impl Read for WithSize<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.content.read(buffer)
+    }
+}
+
+impl Seek for WithSize<'_> {
+    fn seek(&mut self, position: SeekFrom) -> io::Result<u64> {
+        self.content.seek(match position {
+            SeekFrom::End(offset) => SeekFrom::Start(self.size.saturating_add_signed(offset)),
+            other => other,
+        })
+    }
+}
+
+impl MediaSource for WithSize<'_> {
+    fn is_seekable(&self) -> bool {
+        true
+    }
+
+    fn byte_len(&self) -> Option<u64> {
+        Some(self.size)
     }
 }
 

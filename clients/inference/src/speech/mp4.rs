@@ -66,6 +66,18 @@ pub fn ends_inside_fragment(file: &[u8]) -> bool {
     awaits_samples
 }
 
+/// Returns the size that a file without fragments had before it was cut off inside its samples.
+pub fn size_before_truncation(file: &[u8]) -> Option<u64> {
+    let mut rest = file;
+    while let Some(after) = rest.get(usize::try_from(sizes(rest)?.1).ok()?..) {
+        rest = after;
+    }
+    let size = sizes(rest)?.1.checked_add((file.len() - rest.len()) as u64)?;
+    let has_whole_index = find(find(file, &[b"moov"])?, &[b"mvex"]).is_none();
+    // With 32-bit addresses, symphonia would panic beyond 2 GiB.
+    (has_whole_index && rest.get(4..8)? == b"mdat" && size < 1 << 31).then_some(size)
+}
+
 /// Returns whether a track has QuickTime's PCM of more than 16 bits in big-endian order.
 pub fn has_wide_big_endian_samples(file: &[u8], track_id: u32) -> bool {
     let table = track(file, track_id).and_then(|it| sample_table(it, b"stsd"));
@@ -213,6 +225,16 @@ mod tests {
             [edit(None, 2.0), edit(Some(3.0), f64::INFINITY)]
         );
         assert_eq!(edits(&fragmented(), 8).unwrap(), []);
+    }
+
+    #[test]
+    fn only_a_truncated_file_had_another_size() {
+        let file = [boxed("moov", &[]), words("mdat", &[0; 4])].concat();
+        assert_eq!(size_before_truncation(&file), None);
+        assert_eq!(size_before_truncation(&file[..40]), Some(48));
+        for file in mutants(&file) {
+            assert!(size_before_truncation(&file).is_none_or(|it| it > file.len() as u64));
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use std::io::ErrorKind;
 use std::ops::RangeInclusive;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use symphonia::core::codecs::audio::well_known as codecs;
 use symphonia::core::codecs::audio::{AudioCodecParameters, AudioDecoder, AudioDecoderOptions};
 use symphonia::core::errors::Error;
@@ -13,7 +13,7 @@ use symphonia::core::packet::Packet;
 use symphonia::core::units::Duration;
 
 use super::clock::{Clock, TOLERANCE_SECONDS};
-use super::damage::has_damaged_ogg_page;
+use super::damage::{after_wav_chunks, flac_frames, has_damaged_ogg_page};
 use super::edits::{Edits, PLAYS_NOTHING, Timeline};
 use super::format::{Format, is_piped_wav, without_leading_tags};
 use super::matroska::Structure;
@@ -32,6 +32,9 @@ const MAX_SAMPLES_IN_PACKET: u64 = 1 << 22;
 /// The number of bytes before each packet of an AAC file.
 const MAX_AAC_HEADER: usize = 9;
 
+/// Fewer stray bytes at the end of a WAV file are too short for a word.
+const MIN_UNLISTED_BYTES: usize = 1600;
+
 pub struct Recording<'a> {
     file: &'a [u8],
     format: Format,
@@ -46,6 +49,8 @@ pub struct Recording<'a> {
     pub length: u64,
     /// This also counts the samples that the edit list removes.
     decoded_length: u64,
+    /// A FLAC file whose start was cut away keeps the numbers of its samples, and its old length.
+    first_sample: u64,
     /// The edit list, or the reason why it cannot be followed.
     edits: Result<Option<Edits>>,
     clock: Clock,
@@ -62,9 +67,14 @@ impl<'a> Recording<'a> {
         let format = Format::of(file).with_context(|| {
             format!("the input is not audio in a known format, such as WAV, MP3 or M4A; {ADVICE}")
         })?;
-        let reader = format.reader(file);
-        let reader = reader
-            .map_err(|error| anyhow!("cannot read the audio's header ({error}); {ADVICE}"))?;
+        let reader = format.reader(file).map_err(|error| match error {
+            // FFmpeg cannot convert such a file either.
+            Error::Unsupported("isomp4: missing moov atom") => anyhow!(
+                "cannot read the audio's header ({error}); the file is cut off, or its recording \
+                 was never finished"
+            ),
+            _ => anyhow!("cannot read the audio's header ({error}); {ADVICE}"),
+        })?;
         let (track, decoder, rate) = open_track(file, &*reader)?;
         // A program that writes WAV to a pipe announces the largest length that it can, and a
         // capture of an Ogg stream counts from the start of the broadcast.
@@ -87,6 +97,7 @@ impl<'a> Recording<'a> {
             rate,
             length: 0,
             decoded_length: 0,
+            first_sample: 0,
             edits,
             clock: Clock::default(),
             ends_abruptly: false,
@@ -165,6 +176,11 @@ impl<'a> Recording<'a> {
             Some(format!("the audio is cut off after {seconds:.2} of {announced:.2} s"))
         } else if self.ends_abruptly || has_partial_end {
             Some(format!("the audio is cut off after {seconds:.2} s"))
+        } else if self.format == Format::Wav && has_unlisted_samples(self.file) {
+            Some(format!(
+                "the audio ends after {seconds:.2} s according to its header, but the file goes \
+                 on, so convert it with `ffmpeg -ignore_length 1 -i FILE recording.flac`"
+            ))
         } else {
             None
         }
@@ -187,6 +203,10 @@ impl<'a> Recording<'a> {
                 })
             }
             Ok(None) if self.first_damage.is_some() => None,
+            Ok(None) if self.format == Format::Ogg => {
+                let is_video = self.reader.tracks().iter().any(|it| audio_of(it).is_none());
+                self.clock.ogg_warning(is_video)
+            }
             Ok(None) => self.clock.warning().filter(|_| self.are_gaps_intended()),
         }
     }
@@ -199,7 +219,8 @@ impl<'a> Recording<'a> {
 
     /// Returns the duration according to the header, unless that says nothing about missing audio.
     fn announced_seconds(&self) -> Option<f64> {
-        let of_track = self.track.num_frames.map(|length| self.seconds_of(length));
+        let length = self.track.num_frames.map(|it| it.saturating_sub(self.first_sample));
+        let of_track = length.map(|it| self.seconds_of(it));
         match self.format {
             Format::Matroska => {
                 let media = self.reader.media_info();
@@ -229,10 +250,17 @@ impl<'a> Recording<'a> {
 
     fn next_packet(&mut self) -> Result<Option<Packet>> {
         let Some(mut packet) = self.next_of_track()? else { return Ok(None) };
-        // The readers skip what they cannot parse, and do not say so.
         let start = u64::try_from(packet.pts.get()).unwrap_or(0);
+        if self.format == Format::Flac
+            && self.length == 0
+            && self.first_damage.is_none()
+            && flac_frames(self.file).is_some_and(|it| it.starts_with(&packet.data))
+        {
+            self.first_sample = start;
+        }
+        // The readers skip what they cannot parse, and do not say so.
         let is_next = match self.format {
-            Format::Wav | Format::Flac => start == self.length,
+            Format::Wav | Format::Flac => start == self.first_sample + self.length,
             Format::Mp3 => is_mp3_metadata(self.skip_past(&packet.data)),
             Format::Aac => {
                 let skipped = self.skip_past(&packet.data);
@@ -296,7 +324,7 @@ impl<'a> Recording<'a> {
                         matches!(self.format, Format::Aac | Format::Mp4 | Format::Ogg);
                     return Ok(None);
                 }
-                Err(error) => return Err(error).context("the audio is damaged"),
+                Err(error) => bail!("the audio is damaged: {error}; {ADVICE}"),
             }
         }
     }
@@ -363,6 +391,13 @@ fn check_length(length: u64, rate: u32) -> Result<()> {
     let limit = MAX_HOURS * 3600 * u64::from(rate);
     ensure!(length <= limit, "the audio is longer than {MAX_HOURS} hours; split it");
     Ok(())
+}
+
+/// Returns whether a WAV file is longer than it says, as after a recorder's crash or after `cat`.
+fn has_unlisted_samples(file: &[u8]) -> bool {
+    let rest = after_wav_chunks(file);
+    // Programs that tag MP3 files append the same tags to WAV files.
+    rest.len() >= MIN_UNLISTED_BYTES && !is_mp3_metadata(rest)
 }
 
 /// Returns whether bytes outside the packets of an MP3 file are padding, a tag or a header.

@@ -36,7 +36,8 @@ def encoded(
     with av.open(target, "w", container, options={"fflags": "+bitexact", **options}) as output:
         sources: list[tuple[Any, list[Any]]] = []
         if video_seconds:
-            video = output.add_stream("mpeg4", 2, width=16, height=16)
+            video_codec = "libvpx" if container == "ogg" else "mpeg4"
+            video = output.add_stream(video_codec, 2, width=16, height=16)
             sources.append((video, [picture() for _ in range(2 * video_seconds)]))
         for track in [samples, np.tile(samples, 2)][: 1 + second_track]:
             layout = "stereo" if codec == "vorbis" else "mono"

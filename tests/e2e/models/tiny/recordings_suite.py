@@ -48,7 +48,7 @@ LAYOUTS: list[tuple[str, dict[str, Any]]] = [
     ("adts", {"tagged": True, "write_id3v2": "1", "write_apetag": "1"}),
     ("mp3", {"tagged": True, "write_id3v1": "1", "write_xing": "0"}),
     ("mp3 ogg webm", {"piped": True}),
-    ("matroska mp4", {"video_seconds": 7}),
+    ("matroska mp4 ogg", {"video_seconds": 7}),
     ("matroska", {"video_seconds": 7, "piped": True}),
     ("ogg webm", {"start": 50}),
     ("mp4", {"video_seconds": 7, "moov_size": "4000"}),
@@ -144,6 +144,8 @@ def test_sound_that_starts_late_has_the_times_of_ffmpeg(hear: Hear, kind: str) -
 def test_pauses_without_an_edit_list_and_further_tracks_are_named(hear: Hear) -> None:
     cases: list[tuple[str, dict[str, Any], str]] = [
         ("matroska/flac", {"start": 2, "video_seconds": 7}, "the audio starts 2.00 s into"),
+        ("ogg/flac", {"start": 2, "video_seconds": 7}, "the audio starts 2.00 s into"),
+        ("ogg/flac", {"start": -0.5}, "the audio begins with 0.50 s that were cut away"),
         ("mp4/alac", {"start": 2, "movflags": "dash", **FRAGMENTS}, "the audio has a gap after"),
     ]
     for container in ("matroska", "mp4", "ogg"):
@@ -200,6 +202,36 @@ def test_a_file_that_ends_inside_a_fragment_is_reported(hear: Hear, rate: int) -
     ends = [file.rindex(name) + offset for name in (b"sidx", b"moof", b"mdat") for offset in (4, 9)]
     for outcome in hear(*(file[:end] for end in ends)):
         assert "the audio is cut off after" in outcome.header["warning"]
+
+
+def test_a_truncated_video_is_heard_unless_its_index_is_lost(hear: Hear) -> None:
+    file = encoded("mp4/aac", video_seconds=4, moov_size="4000")
+    shares = (0.3, 0.6, 0.9)
+    files = [file[: 4000 + int(share * (len(file) - 4000))] for share in shares]
+    for share, outcome in zip(shares, hear(*files), strict=True):
+        assert outcome.json()["seconds"] == pytest.approx(4 * share, abs=0.3)
+        assert "the audio is cut off after" in outcome.header["warning"]
+    [outcome] = hear(encoded("mp4/aac")[:8000])
+    assert "the file is cut off" in outcome.header["error"]
+
+
+def test_flac_without_its_first_frames_is_not_damaged(hear: Hear) -> None:
+    file = encoded("flac/flac")
+    first = file.index(b"\xff\xf8", 42)
+    # A frame's number follows four bytes that these frames share.
+    later = file.index(file[first : first + 4] + b"\5")
+    clip, overwritten = (file[:first] + bytes(size) + file[later:] for size in (0, later - first))
+    ours, ffmpegs, truncated, damaged = hear(clip, wav(decoded(clip)[1]), clip[:-99], overwritten)
+    assert ours == ffmpegs
+    assert "is cut off" in complaint(truncated) and "is damaged" in complaint(damaged)
+
+
+def test_samples_beyond_the_length_in_a_wav_header_are_named(hear: Hear) -> None:
+    file = wav(SAMPLES[:16000])
+    for outcome in hear(file + SAMPLES[16000:].tobytes(), file + file):
+        assert "ends after 1.00 s according to its header" in complaint(outcome)
+    tails = [b"LIST" + pack("<I", 5000) + b"a" * 5000, b"ID3" + b"a" * 5000, bytes(5000), b"\r\n"]
+    assert hear(*(file + tail for tail in tails)) == hear(file) * len(tails)
 
 
 def test_what_the_decoder_misreads_gets_a_command_that_converts_it(hear: Hear) -> None:
