@@ -5,10 +5,10 @@
   bench/peers/proofs.py BUILD CIRCUIT.zkey WITNESS.wtns [--snarkjs CLI.js] [--rapidsnark PROVER]
                         [--threads N] [--rounds N]
 
-Everything that a command does counts: ours hashes the key and verifies its proof as well. A key of
-any circuit is made with BUILD/bin/trapdoor_ptau; see docs/internals/performance.md.
-A ratio below 1 means that ours
-takes less. On a machine with other work, processor time says more than the clock.
+Everything that a command does counts: ours hashes the key and verifies its proof as well. Make a key
+with `vcp circuits setup --development`, or from the powers of `BUILD/bin/trapdoor_ptau POWER FILE`.
+A ratio below 1 means that ours takes less.
+On a machine with other work, processor time says more than the clock.
 """
 
 import argparse
