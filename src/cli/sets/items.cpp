@@ -2,6 +2,7 @@
 #include "items.hpp"
 
 #include <iostream>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -66,14 +67,22 @@ class ItemReader {
 
   /// Prints the counts, and returns the number of items that have completed.
   [[nodiscard]] std::uint64_t finish() const {
-    if (warnings_ > kMaxListedItems) {
-      print_warning(std::to_string(warnings_ - kMaxListedItems) + " more items have warnings");
+    if (unlisted_warnings_ > 0) {
+      print_warning(std::to_string(unlisted_warnings_) + " more items have warnings");
     }
     if (failures_ > 0) std::cerr << "vcp: " << failures_ << " of " << total_ << " items failed\n";
     return completed_;
   }
 
  private:
+  /// Counts a warning. Only repeated ones go unlisted, so that harmless ones cannot hide another.
+  bool should_list(const std::string& warning) {
+    ++warnings_;
+    if (listed_warnings_.insert(warning).second || warnings_ <= kMaxListedItems) return true;
+    ++unlisted_warnings_;
+    return false;
+  }
+
   Result<> read(const TaskInfo& task, bool may_be_split) {
     VCP_TRY_ASSIGN(const auto output, is_completed(task) ? output_of(task) : std::string());
     const std::optional<ItemBatch> batch = batch_of(task);
@@ -109,7 +118,7 @@ class ItemReader {
       } else {
         item.output = frame.content;
         item.header = frame.header;
-        if (!frame.warning.empty() && ++warnings_ <= kMaxListedItems) {
+        if (!frame.warning.empty() && should_list(frame.warning)) {
           print_warning(name_of_item(own.set_index, own.parameters) + ": " + frame.warning);
         }
       }
@@ -138,6 +147,8 @@ class ItemReader {
   std::uint64_t total_ = 0;
   std::uint64_t failures_ = 0;
   std::uint64_t warnings_ = 0;
+  std::uint64_t unlisted_warnings_ = 0;
+  std::set<std::string> listed_warnings_;
 };
 
 }  // namespace

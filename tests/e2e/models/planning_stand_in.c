@@ -71,11 +71,13 @@ int main(int argc, char** argv) {
     if (length < 0) {
       puts("{\"bytes\":0,\"error\":\"told to fail\"}");
     } else {
+      char warning[64] = "";
+      if (bytes >= 4 && begins(item, "warn"))
+        sprintf(warning, "\"warning\":\"told to warn by %d bytes\",", bytes);
       printf(
           "{\"bytes\":%d,\"prompt_tokens\":2,\"completion_tokens\":%d,%s\"finish_reason\":\"stop\"}"
           "\n",
-          length, begins(argv[first], "generate") * 3,
-          bytes >= 4 && begins(item, "warn") ? "\"warning\":\"told to warn\"," : "");
+          length, begins(argv[first], "generate") * 3, warning);
       fwrite(out, 1, length, stdout);
     }
     header = item + bytes;

@@ -394,6 +394,14 @@ def test_each_job_returns_a_result_for_each_item(models, mesh, model, texts):
     assert "".join(answer.text for answer in answers) == printed
 
 
+def test_repeated_warnings_do_not_hide_another(models, mesh, model, tmp_path):
+    texts = write(tmp_path / "many", {f"a{i}": "warn" for i in range(12)} | {"z": "warn!"})
+    said = models("generate", "--prompts", texts)[1]
+    assert "(file=z): told to warn by 5" in said and "2 more items have warnings" in said
+    with pytest.warns(MeshWarning, match="z: told to warn by 5 bytes; 11 more items"):
+        mesh.models.generate_many(texts, model=model)
+
+
 def test_both_clients_answer_requests_of_the_batch_api(vcp, mesh, model, tmp_path):
     refused = write(tmp_path / "refused", {"config.json": "infer: unsupported"})
 

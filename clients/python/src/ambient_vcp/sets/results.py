@@ -44,9 +44,15 @@ def result_rows(tasks: Sequence[TaskInfo], exit_codes: bool = False) -> list[dic
 
 
 def warn_of_items(items: Iterable[tuple[str, dict[str, Any]]]) -> None:
-    """Repeats the first warning of a model. Each item is given as its label and its details."""
-    if said := [f"{label}: {it['warning']}" for label, it in items if "warning" in it]:
-        warn(said[0] + (f"; {len(said) - 1} more items have warnings" if said[1:] else ""))
+    """Repeats each distinct warning of a model. An item is given as its label and its details."""
+    said = [(label, str(it["warning"])) for label, it in items if "warning" in it]
+    lines: dict[str, str] = {}
+    for label, text in said:
+        lines.setdefault(text, f"{label}: {text}")
+    if lines:
+        repeats = len(said) - len(lines)
+        rest = f"; {repeats} more items have warnings" if repeats else ""
+        warn("\n".join(lines.values()) + rest)
 
 
 def _keys(names: Iterable[str], taken: Sequence[str], prefix: str) -> dict[str, str]:
