@@ -75,6 +75,16 @@ def test_a_proof_on_another_curve_is_unreadable(vcp: Vcp, tmp_path: Path) -> Non
     assert code == 2 and "/curve" in said
 
 
+def test_other_proofs_of_snarkjs_keep_their_exit_codes(vcp: Vcp, tmp_path: Path) -> None:
+    folder = zk.DATA / "snarkjs/product"
+    wide = zk.snarkjs("product", "proof") | {"pi_a": [str(2**380), "2", "1"], "curve": "bls12381"}
+    for proof, code, name in ((wide, 1, b"bls12381"), ({"protocol": "plonk"}, 2, b"plonk")):
+        (tmp_path / "proof").write_text(json.dumps(proof))
+        files = "verification_key.json", tmp_path / "proof", "public.json"
+        ran = vcp("proofs", "verify", *files, cwd=folder)
+        assert ran.returncode == code and b'"%s" is not supported' % name in ran.stdout + ran.stderr
+
+
 def test_a_batch_for_another_tool_is_unreadable(vcp: Vcp, tmp_path: Path) -> None:
     (tmp_path / "key").write_text(json.dumps(key_of("gnark")))
     (tmp_path / "batch").write_text(json.dumps([zk.product_proof()]))

@@ -26,6 +26,9 @@ class Reader {
             : findings_.flaw(std::move(pointer), std::move(detail));
   }
 
+  /// Appends a likely cause to the message about each bad number.
+  void explain_numbers(std::string explanation) { explanation_ = std::move(explanation); }
+
   /// Returns the elements of an array of length `count`. Records an error for any other value.
   std::vector<Value> elements(const Value& json, const std::string& pointer, std::size_t count) {
     std::vector<Value> elements;
@@ -46,7 +49,7 @@ class Reader {
       return {};
     }
     const auto number = Number::from_decimal(*text);
-    if (!number) wrong(pointer, kNotCanonical<Number>);
+    if (!number) wrong(pointer, kNotCanonical<Number> + explanation_);
     return number.value_or(Number{});
   }
 
@@ -103,6 +106,7 @@ class Reader {
 
   Findings& findings_;
   bool strict_;
+  std::string explanation_;
 };
 
 /// Checks that the protocol is Groth16, which snarkjs called "groth" before version 0.3.
@@ -185,13 +189,20 @@ Proof read_snarkjs_proof(const Value& json, const std::string& pointer, Findings
   Members members(json, pointer, findings);
   Proof proof;
   if (!json.is(Kind::object)) return proof;
-  // A PLONK proof has the wrong shape anyway, and its protocol should be the first error.
-  Reader reader(findings, !json.find("pi_a"));
-  expect_groth16(members, reader, findings, false);
-  expect_bn128(members, reader, findings);
+  if (!json.find("pi_a")) {
+    // A PLONK proof has the wrong shape anyway, and its protocol should be the first error.
+    Reader strict(findings, true);
+    expect_groth16(members, strict, findings, false);
+  }
+  Reader reader(findings, false);
+  if (const auto curve = json.find("curve"); curve && curve->as_string() != "bn128") {
+    reader.explain_numbers(not_supported(*curve));
+  }
   proof.a = reader.g1(members, "pi_a");
   proof.b = reader.g2(members, "pi_b");
   proof.c = reader.g1(members, "pi_c");
+  expect_groth16(members, reader, findings, false);
+  expect_bn128(members, reader, findings);
   members.reject_unknown();
   return proof;
 }
