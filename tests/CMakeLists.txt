@@ -15,5 +15,6 @@ target_include_directories(store_without_postgresql PRIVATE ../src/lib/store)
 target_link_libraries(store_without_postgresql PRIVATE vcp::store)
 if(VCP_WITH_SYSTEMD)
   add_library(release_parts OBJECT EXCLUDE_FROM_ALL ../deploy/release/sd_daemon.cpp
+                                                    ../deploy/release/older_glibc.cpp
                                                     ../deploy/release/static_glibc.cpp)
 endif()

@@ -30,6 +30,8 @@ int search_object(dl_phdr_info* object, std::size_t, void* data) {
 
 }  // namespace
 
+// NOLINTBEGIN(readability-identifier-naming): the linker chooses these names
+
 /// Finds the unwind table for an exception. On amd64, libgcc reads no other field of the result.
 extern "C" int __wrap__dl_find_object(void* address, dl_find_object* result) {
   Search search{.address = reinterpret_cast<std::uintptr_t>(address)};
@@ -45,3 +47,5 @@ extern "C" std::uint32_t __wrap_arc4random() {
   if (::getentropy(&number, sizeof number) != 0) std::abort();
   return number;
 }
+
+// NOLINTEND(readability-identifier-naming)
