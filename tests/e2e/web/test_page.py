@@ -265,11 +265,13 @@ def test_a_task_shows_that_its_node_is_compiling(page, server, node):
 def test_a_log_shows_as_it_grows_and_stays_text(page, server):
     module = tasks.upload(server.admin, modules.slow_log(HOSTILE, " the end"))
     page.open(f"tasks/{tasks.park(server.admin)['task_id']}")  # This loads the view's code.
-    task = tasks.submit(server.admin, module)
+    seconds = 300  # The program can take a long time on a slow machine.
+    wanted = tasks.requirements(max_execution_time_sec=seconds)
+    task = tasks.submit(server.admin, module, requirements=wanted)
     page.driver.get(f"{server.url}/#/tasks/{task['task_id']}")
     page.sees(HOSTILE)
     assert "the end" not in page.text()
-    page.sees("the end", timeout=100)  # The program can take a long time on a slow machine.
+    page.sees("the end", timeout=seconds)
     assert page.count("main b, main img") == 0
 
 
