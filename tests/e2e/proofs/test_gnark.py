@@ -164,6 +164,14 @@ def test_vcp_takes_the_hash_with_the_key(run: Vcp, client: Any, tmp_path: Path) 
         assert named in run(line + option).stderr
 
 
+def test_a_batch_file_may_keep_a_witness_beside_its_signals(run: Vcp, tmp_path: Path) -> None:
+    witness = {"public_witness": b64(FILES["public_witness"])}
+    items = [claim(FILES["proof"], signals) | witness for signals in (SIGNALS, ["7"] * 4)]
+    (tmp_path / "batch").write_text(json.dumps(items))
+    lines = run("proofs verify key --batch batch --json").stdout.splitlines()
+    assert [json.loads(each)["valid"] for each in lines] == [True, False]
+
+
 @pytest.mark.parametrize("encode", [base64.encodebytes, base64.b16encode])
 def test_vcp_reads_encoded_files(run: Vcp, tmp_path: Path, encode: Any) -> None:
     for name, content in FILES.items():
