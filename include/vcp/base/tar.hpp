@@ -24,7 +24,7 @@ inline constexpr std::size_t kBlockBytes = 512;
 
 /// The entry that a header describes.
 struct Entry {
-  bool is_file = false;  ///< if false, the entry is metadata for the next file
+  bool is_file = false;  ///< if false, the entry is a folder, or metadata for the next entry
   std::uint64_t size = 0;
 };
 

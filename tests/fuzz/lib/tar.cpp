@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Any block can be parsed safely, and a file's headers round-trip for any name and size.
+// Any block can be parsed safely, and the headers of any file or folder round-trip.
 #include "vcp/base/tar.hpp"
 
 #include <cstddef>
@@ -18,13 +18,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::uint64_t bytes = 0;
   if (text.size() < sizeof bytes) return 0;
   std::memcpy(&bytes, text.data(), sizeof bytes);
-  const std::string headers = tar::header(text.substr(sizeof bytes), bytes, Time());
-  std::size_t at = 0;
-  auto entry = tar::read_header(headers.substr(0, tar::kBlockBytes));
-  while (entry && !entry->is_file && at < headers.size()) {
-    at += tar::kBlockBytes + entry->size + tar::padding(entry->size);
-    entry = tar::read_header(std::string_view(headers).substr(at, tar::kBlockBytes));
+  const std::string_view name = text.substr(sizeof bytes);
+  const std::string headers = tar::header(name, bytes, Time());
+  const std::size_t last = headers.size() - tar::kBlockBytes;
+  const auto entry = tar::read_header(headers.substr(last));
+  if (!entry || entry->size != bytes || entry->is_file == name.ends_with('/')) std::abort();
+  if (last == 0) return 0;
+
+  const auto long_name = tar::read_header(headers.substr(0, tar::kBlockBytes));
+  if (!long_name || long_name->is_file ||
+      tar::kBlockBytes + long_name->size + tar::padding(long_name->size) != last) {
+    std::abort();
   }
-  if (!entry || entry->size != bytes || at + tar::kBlockBytes != headers.size()) std::abort();
   return 0;
 }
