@@ -80,8 +80,7 @@ export class Download {
         }
         if (!(error instanceof Problem && error.isTransient)) throw error;
         if (this.size > before) continue;
-        if (!this.#hasBegun || this.#rangeBytes <= LEAST_RANGE_BYTES) throw error;
-        this.#rangeBytes = Math.min(Math.ceil(this.#rangeBytes / 2), FIRST_RANGE_BYTES);
+        if (!this.#hasBegun || !this.#shortenRange()) throw error;
       }
     }
   }
@@ -116,11 +115,14 @@ export class Download {
   /**
    * Returns whether the requested bytes have arrived. If not, the coordinator must send them.
    * @param {ContentLocation} location
+   * @returns {Promise<boolean>}
    */
-  async #tryBucket({ url, size }) {
+  async #tryBucket(location) {
+    const { url, size } = location;
     if (size > this.#mostBytes) throw tooLarge();
     const before = this.size;
     const begun = performance.now();
+    let hasResponded = false;
     let hasEnded = false;
     this.#total = size;
     try {
@@ -128,7 +130,10 @@ export class Download {
         headers: this.#range(),
         signal: this.#signal,
         silenceMs: BUCKET_SILENCE_MS,
-        bodyFor: () => this.#body,
+        bodyFor: () => {
+          hasResponded = true;
+          return this.#body;
+        },
       });
       hasEnded = true;
     } catch (error) {
@@ -145,11 +150,23 @@ export class Download {
     // The next round resumes with a new URL, provided that the lease still holds.
     if (this.size - before >= USEFUL_BYTES) throw new Problem(0, "the bucket has broken off");
     const now = performance.now();
+    if (hasResponded && now - begun < BUCKET_SILENCE_MS) {
+      if (this.#shortenRange()) return this.#tryBucket(location);
+      this.#mayUseBucket = false;
+      this.#rangeBytes = Infinity;
+    }
     if (now - begun > TOLERABLE_WASTE_MS && now >= avoidedUntil) {
       avoidedUntil = now + avoidanceMs;
       avoidanceMs = Math.min(2 * avoidanceMs, LONGEST_AVOIDANCE_MS);
     }
     return false;
+  }
+
+  /** Asks for less from now on. Returns false if the ranges are already the shortest. */
+  #shortenRange() {
+    if (this.#rangeBytes <= LEAST_RANGE_BYTES) return false;
+    this.#rangeBytes = Math.min(Math.ceil(this.#rangeBytes / 2), FIRST_RANGE_BYTES);
+    return true;
   }
 
   /** @returns {Record<string, string>} */

@@ -374,6 +374,33 @@ def test_large_content_comes_from_the_bucket_if_it_can(
         assert len(store.asked(SIGNED)) == 2
 
 
+def test_a_bucket_that_breaks_off_early_is_asked_for_less(
+    start_daemon: Any, bucket: Bucket, visit: Visit
+) -> None:
+    """To a page, it looks like a late break after which the browser has discarded unread bytes."""
+    with Meter(bucket.server.port) as store:
+        mesh = Mesh(start_daemon(args=["--content", bucket.url()], env=bucket.env(store.url)))
+        with Meter(mesh.daemon.port) as line:
+            start_behind(line, mesh, visit)
+            mesh.output(modules.echo())
+
+            def cut_long_responses(head: bytes) -> None:
+                is_whole = SIGNED in head and b"range: bytes=" not in head.lower()
+                store.cut_after = 2_000 if is_whole else None
+
+            def cut_all_responses(head: bytes) -> None:
+                store.cut_after = 2_000 if SIGNED in head else None
+
+            before = line.response_bytes
+            store.answer = cut_long_responses
+            run_with_input(mesh.daemon, 2_000_000)
+            assert line.response_bytes - before < 100_000
+
+            store.answer, store.heads = cut_all_responses, []
+            run_with_input(mesh.daemon, 2_000_000)
+            assert len(store.asked(SIGNED)) < 15
+
+
 # --- Stopping, hiding and vanishing
 
 
