@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The commands for circuits and proofs, given the wrong files or files in the wrong order."""
 
+import base64
 import itertools
 import json
 import re
@@ -91,6 +92,15 @@ def test_no_input_or_other_valuable_file_is_overwritten(
     ran = run(command)
     assert ran.returncode == 1 and b"overwrit" in ran.stderr, ran
     assert contents(folder) == before
+
+
+def test_keys_that_earlier_releases_overwrite_only_get_a_warning(run: Run, folder: Path) -> None:
+    committing = base64.b64decode(zk.samples("gnark")["layered"]["key"])
+    zokrates = json.dumps(zk.samples("zokrates")["g16"]["key"]).encode()
+    for key in (committing, committing.hex().encode(), zokrates):
+        (folder / "key").write_bytes(key)
+        ran = run("proofs witness c.wasm in.json key")
+        assert ran.returncode == 0 and b"key, which this command overwrites" in ran.stderr, ran
 
 
 def test_outputs_of_an_earlier_run_are_replaced(run: Run, folder: Path) -> None:

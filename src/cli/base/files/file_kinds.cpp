@@ -7,8 +7,10 @@
 #include <system_error>
 #include <utility>
 
+#include "base/output/warning.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/system/mapped_file.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 #include "vcp/zk/files.hpp"
@@ -86,8 +88,8 @@ FileKind kind_of_file(const std::string& path) {
   for (const KindInfo& info : kFileKinds) {
     if (!info.magic.empty() && bytes.starts_with(info.magic)) return info.kind;
   }
-  if (zk::is_secret_witness(bytes)) return FileKind::secret_witness;
   if (bytes.empty() || bytes.size() > kMaxParsedBytes) return FileKind::unknown;
+  if (zk::is_secret_witness(bytes)) return FileKind::secret_witness;
   std::string converted;
   const std::string_view text = as_utf8(bytes, converted);
   if (is_bare_salt(text)) return FileKind::number;
@@ -97,6 +99,24 @@ FileKind kind_of_file(const std::string& path) {
   const auto verifiers = zk::ReceiptVerifiers::make();
   const bool is_key = verifiers && zk::circuit_body(bytes, *verifiers);
   return is_key ? FileKind::verification_key : FileKind::unknown;
+}
+
+/// Returns whether a verification key has a form that releases up to 0.5.0 do not recognise: that
+/// of ZoKrates, hexadecimal, base64, or with commitments. Scripts may rely on replacing such a
+/// file.
+bool is_key_of_newer_form(const std::string& path) {
+  const auto file = MappedFile::open(path);
+  if (!file) return false;
+  std::string converted;
+  json::Document document;
+  if (const auto value = document.parse(as_utf8(file->bytes(), converted))) {
+    return value->find("gamma_abc").has_value();
+  }
+  if (is_utf8(file->bytes())) return true;
+  const auto verifiers = zk::ReceiptVerifiers::make().value();
+  const auto body = zk::circuit_body(file->bytes(), verifiers);
+  if (!body) return false;
+  return zk::read_circuit(document.parse(*body).value(), verifiers).value().commitments() > 0;
 }
 
 /// Returns whether a file of kind `found` may be valid for an argument of kind `wanted`.
@@ -206,7 +226,9 @@ Result<> FileArguments::check_outputs() const {
     const FileKind found = kind_of_file(output.path);
     const bool is_same_kind =
         found == output.kind || (found == FileKind::number && output.kind == FileKind::salt);
-    if (!is_same_kind && kind_info(found).is_precious) {
+    if (!is_same_kind && found == FileKind::verification_key && is_key_of_newer_form(output.path)) {
+      print_warning(describe_kind(output, found) + ", which this command overwrites");
+    } else if (!is_same_kind && kind_info(found).is_precious) {
       return fail(Code::invalid, describe_kind(output, found) + " and would be overwritten with " +
                                      std::string(kind_info(output.kind).name) +
                                      ": name another file, or remove this one first");
