@@ -166,18 +166,8 @@ Result<Presentation> present_groth16(const Circuit& circuit, const ProofFiles& f
 }
 
 Result<Presentation> present_from_batch(const Circuit& circuit, const json::Value& item) {
-  const auto proof = item.find("proof");
-  const auto signals = item.find("public_signals");
-  if (proof && signals && circuit.format() == Format::gnark && item.find("public_witness")) {
-    // Unlike a request, a file may have both, because releases up to 0.5.0 ignore the witness.
-    const std::string body = "{\"proof\":" + std::string(proof->source()) +
-                             ",\"public_signals\":" + std::string(signals->source()) + "}";
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto object, document.parse(body));
-    return read_presentation(circuit, object);
-  }
   VCP_TRY_ASSIGN(auto presentation, read_presentation(circuit, item));
-  if (circuit.format() != Format::zokrates || signals) return presentation;
+  if (circuit.format() != Format::zokrates || item.find("public_signals")) return presentation;
   // Signals under a misspelt name must not go unchecked.
   Findings findings;
   Members members(item, "", findings);

@@ -91,7 +91,6 @@ ExtendedProof read_binary_proof(const Circuit& circuit, Members& members, Findin
 
 std::vector<Fr> read_public_witness(std::size_t count, Members& members, Findings& findings) {
   const std::string pointer = members.pointer("public_witness");
-  if (members.optional("public_signals")) findings.shape(pointer, "excludes public_signals");
   const auto bytes = members.bytes("public_witness");
   if (!bytes) return {};
   const auto witness = view_gnark_witness(*bytes);
@@ -113,7 +112,9 @@ std::vector<Fr> read_public_witness(std::size_t count, Members& members, Finding
 }
 
 std::vector<Fr> read_statement(const Circuit& circuit, Members& members, Findings& findings) {
-  if (circuit.format() == Format::gnark && members.optional("public_witness")) {
+  // A batch file may have both, because releases up to 0.5.0 ignore its witness.
+  if (circuit.format() == Format::gnark && members.optional("public_witness") &&
+      !members.optional("public_signals")) {
     return read_public_witness(circuit.public_signals(), members, findings);
   }
   const auto signals = members.required("public_signals");

@@ -143,9 +143,8 @@ Schema circuit_registration_schema() {
   return Schema::any()
       .help(
           "For snarkjs and ZoKrates, the JSON of the key, either directly or as `key`. For gnark "
-          "and "
-          "arkworks, the key as the tool serializes it, compressed or not. For RISC Zero and SP1, "
-          "the program's id.")
+          "and arkworks, the key as the tool serializes it, compressed or not. For RISC Zero and "
+          "SP1, the program's id.")
       .any_of(Schema::named("SnarkjsKey"))
       .any_of(form(only("snarkjs"), "key", Schema::named("SnarkjsKey")))
       .any_of(form(Schema::choice(kBinaryFormats), "key", Schema::named("Base64"))

@@ -49,8 +49,10 @@ Result<zk::Circuit> load_circuit(ProofState& api, const http::Principal& who, Fi
 Result<zk::Presentation> parse_presentation(const zk::Circuit& circuit, const Value& object,
                                             Fields& fields) {
   static_cast<void>(fields.value("proof"));
-  static_cast<void>(fields.value(zk::statement_member(circuit.format())));
-  if (circuit.format() == zk::Format::gnark) static_cast<void>(fields.value("public_witness"));
+  const auto statement = fields.value(zk::statement_member(circuit.format()));
+  if (circuit.format() == zk::Format::gnark && fields.value("public_witness") && statement) {
+    fields.errors().add("/public_witness", "excludes public_signals");
+  }
   fields.finish();
   auto presentation = zk::read_presentation(circuit, object);
   if (!presentation) {
@@ -249,8 +251,8 @@ void define_proof_requests(Endpoints& endpoints) {
       "ProofData",
       Schema::any().help(
           "For snarkjs and ZoKrates, the object in proof.json. For gnark, arkworks and SP1, the "
-          "proof's bytes; "
-          "for RISC Zero, those of the seal. Bytes are base64, or hexadecimal digits after `0x`."));
+          "proof's bytes; for RISC Zero, those of the seal. Bytes are base64, or hexadecimal "
+          "digits after `0x`."));
   endpoints.define("PublicSignals",
                    Schema::array(Schema::string().pattern("^(0|[1-9][0-9]*|0x[0-9a-f]{64})$"))
                        .at_most(4'096)
