@@ -17,6 +17,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
          -mtune-ctrl=^sse_unaligned_load_optimal,^sse_unaligned_store_optimal)
   endif()
 endif()
+if(VCP_COVERAGE)
+  # With counters, Clang finds too few registers for the assembly.
+  list(APPEND arithmetic -fno-profile-instr-generate -fno-coverage-mapping)
+endif()
 set(VCP_ZK_ARITHMETIC_OPTIONS ${arithmetic} CACHE INTERNAL "how the arithmetic of zk is compiled")
 set_source_files_properties(field/curve.cpp field/field.cpp field/glv.cpp groth16/side_by_side.cpp groth16/verifier_adx.cpp
                             groth16/verifier_portable.cpp
