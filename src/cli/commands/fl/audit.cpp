@@ -176,7 +176,7 @@ Result<Exit> audit_job(Session& session, const AuditArguments& arguments) {
 void add_fl_audit(const Group& jobs) {
   auto arguments = std::make_shared<AuditArguments>();
   CLI::App* verb = jobs.add({"audit", "Check the receipts of a job's rounds, and recompute them",
-                             kId, "--key log.key --model final.safetensors"},
+                             kId, "--key log.pub --model final.safetensors"},
                             arguments, audit_job);
   verb->add_option("--round", arguments->round, "check only this round (default: all)")
       ->check(CLI::Range(1, 100'000));

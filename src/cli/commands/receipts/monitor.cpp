@@ -154,7 +154,7 @@ void add_receipts_monitor(const Group& receipts) {
   const auto arguments = std::make_shared<MonitorArguments>();
   CLI::App* verb =
       receipts.add({"monitor", "Follow the log; exits with 1 if its history is ever changed",
-                    kPlain, "--key log.key --interval 60"},
+                    kPlain, "--key log.pub --interval 60"},
                    arguments, monitor_log);
   begin_options(*verb, "Trust in the log");
   declare_trust(*verb, arguments->trust);

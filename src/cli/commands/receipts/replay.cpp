@@ -291,7 +291,7 @@ void add_receipts_replay(const Group& receipts, const wasm::CompilerProgram& com
   const auto arguments = std::make_shared<ReplayArguments>();
   CLI::App* verb = receipts.add(
       {"replay", "Run a task again on this machine, and compare the result with its receipt", kId,
-       "--key log.key --file data.csv"},
+       "--key log.pub --file data.csv"},
       arguments, [&compiler](Session& s, const ReplayArguments& given) {
         return replay_command(s, given, compiler);
       });

@@ -305,7 +305,7 @@ void add_receipts_verify(const Group& receipts) {
   };
   CLI::App* verb = receipts.add(
       {"verify", "Verify a receipt offline, against what you asked for and what you received",
-       kOffline, "receipt.json --key log.key --module fit.wasm --output result.json"},
+       kOffline, "receipt.json --key log.pub --module fit.wasm --output result.json"},
       arguments, verify_receipt_or_folder);
   arguments->verb = verb;
   verb->add_option("FILE", arguments->file,
