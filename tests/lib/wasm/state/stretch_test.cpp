@@ -186,6 +186,16 @@ TEST_F(Stretches, RefuseTheStateOfAnotherRunByName) {
   expect_refusal(": the state does not have the expected hash");
 }
 
+TEST_F(Stretches, ContinueOnlyInTheSameEnvironment) {
+  plain.env = {{"AB", "C"}};
+  ASSERT_EQ(advance_to(4'000).status, RunStatus::paused);
+  EXPECT_EQ(execute().status, RunStatus::ok);
+  for (const auto& [name, value] : {std::pair{"AB", "D"}, {"AD", "C"}, {"A", "BC"}}) {
+    plain.env = {{name, value}};
+    expect_refusal(": it belongs to a run with other arguments, environment");
+  }
+}
+
 TEST_F(Stretches, NoticeEveryChangeToAStateFile) {
   const Outcome outcome = advance_to(2'000);
   const std::string bytes = bytes_of(outcome.state.value());

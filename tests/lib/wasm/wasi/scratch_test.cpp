@@ -19,8 +19,12 @@ namespace vcp::wasm {
 namespace {
 
 constexpr int kBusy = 10;
+constexpr int kInvalid = 28;
 constexpr int kNoEntry = 44;
 constexpr int kNoSpace = 51;
+constexpr int kNotCapable = 76;
+
+constexpr std::string_view kNewDirectory = "$path_create_directory";
 
 /// A step is an expression whose value is an error code, or 0. The output of a program of steps
 /// lists those values.
@@ -79,6 +83,26 @@ class Scratch : public DataDirectory {
                        text(3'000, from), text(4'000, to));
   }
 
+  /// Calls a function with new paths in a folder of four characters, until it fails or has been
+  /// called `most` times. Gives the number of calls.
+  static std::string fill(std::string_view folder, std::string_view function, int most = 65'535) {
+    // A name is the four base-16 digits of a counter, as letters.
+    return fmt::format(R"((block (result i32) {} (drop) (drop) (loop $next
+      (i32.store (i32.const 100) (i32.add (i32.load (i32.const 100)) (i32.const 1)))
+      (i32.store (i32.const 3004) (i32.add (i32.const 0x61616161) (i32.or
+        (i32.and (i32.load (i32.const 100)) (i32.const 0x0f0f))
+        (i32.shl (i32.and (i32.load (i32.const 100)) (i32.const 0xf0f0)) (i32.const 12)))))
+      (br_if $next (i32.and (i32.eqz (call {} (i32.const 3) (i32.const 3000) (i32.const 8)))
+                            (i32.lt_u (i32.load (i32.const 100)) (i32.const {})))))
+    (i32.load (i32.const 100))))",
+                       text(3'000, folder), function, most);
+  }
+
+  static void expect_too_large(const Outcome& outcome, const std::string& words) {
+    EXPECT_EQ(outcome.status, RunStatus::output_too_large);
+    EXPECT_THAT(outcome.detail, testing::HasSubstr(words));
+  }
+
   static Files result(const Outcome& outcome) {
     EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
     Files all;
@@ -106,7 +130,7 @@ class Scratch : public DataDirectory {
   std::string small = "12345";
   std::vector<InputFile> inputs{{"large", large}, {"data/deep/small", small}};
 
- private:
+ protected:
   /// Stores a text, and returns its address and size as two arguments.
   static std::string text(int address, std::string_view characters) {
     std::string stores;
@@ -284,18 +308,49 @@ TEST_F(Scratch, LeavesTheOutputDirectoryInPlace) {
 }
 
 TEST_F(Scratch, RunsOutOfNamesWithoutEndingTheCall) {
-  // Each round appends the four base-16 digits of a counter to "tmp/", as letters.
-  const std::string fill = R"((block (result i32) (loop $next
-      (i32.store (i32.const 100) (i32.add (i32.load (i32.const 100)) (i32.const 1)))
-      (i64.store (i32.const 3000) (i64.const 0x616161612f706d74))
-      (i32.store (i32.const 3004) (i32.add (i32.load (i32.const 3004)) (i32.or
-        (i32.and (i32.load (i32.const 100)) (i32.const 0x0f0f))
-        (i32.shl (i32.and (i32.load (i32.const 100)) (i32.const 0xf0f0)) (i32.const 12)))))
-      (br_if $next (i32.eqz (call $path_create_directory (i32.const 3) (i32.const 3000)
-                                  (i32.const 8)))))
-    (i32.load (i32.const 100))))";
-  EXPECT_EQ(errors({fill, create("a"), link("large", "a"), unlink("large"), create("a")}),
+  EXPECT_EQ(errors({fill("tmp/", kNewDirectory), create("a"), link("large", "a"), unlink("large"),
+                    create("a")}),
             (Numbers{20'001, kNoSpace, kNoSpace, 0, 0}));
+}
+
+TEST_F(Scratch, EndsTheCallIfTheOutputRunsOutOfNames) {
+  expect_too_large(perform({fill("out/", kNewDirectory)}), "too many files and directories");
+}
+
+TEST_F(Scratch, GivesNoResultThatLacksSomeOfTooManyOutputFiles) {
+  const std::string new_name = "$path_link (i32.const 3) (i32.const 0) " + text(4'000, "a");
+  EXPECT_EQ(result(perform({create("a"), fill("out/", new_name, 10'000)})).size(), 10'000U);
+  expect_too_large(perform({create("a"), fill("out/", new_name, 10'001)}), "left 10001 files");
+}
+
+TEST_F(Scratch, GivesNoResultThatLacksAFileWhosePathHasGrownTooLong) {
+  const std::string name(250, 'n');
+  // Each round moves the tree one level down, so no single path that the program names is long.
+  const std::string deepen =
+      must(mkdir("b")) + must(rename("a", "b/" + name)) + must(rename("b", "a"));
+  const std::string round = "(block (result i32) " + deepen + " (i32.const 0))";
+  expect_too_large(
+      perform({mkdir("a"), create("a/f"), round, round, round, round, round, rename("a", "out/a")}),
+      "whose path has more than 1024 bytes");
+}
+
+TEST_F(Scratch, NeverGivesBackARightThatADescriptorHasDropped) {
+  const auto keep = [](int rights) {
+    return on_file("fd_fdstat_set_rights", fmt::format("(i64.const {}) (i64.const 0)", rights));
+  };
+  const Outcome outcome =
+      perform({create("out/a"), append(1), keep(2), keep(2 | 1 << 6), append(1)});
+  EXPECT_THAT(numbers(outcome), testing::ElementsAre(0, 0, 0, kNotCapable, testing::Ne(0)));
+  EXPECT_EQ(result(outcome), (Files{{"a", "x"}}));
+}
+
+TEST_F(Scratch, CountsAllocatedSpaceAndNeverShortensAFileForIt) {
+  const auto allocate = [](std::int64_t offset, std::int64_t size) {
+    return on_file("fd_allocate", fmt::format("(i64.const {}) (i64.const {})", offset, size));
+  };
+  EXPECT_EQ(errors({create("a"), allocate(900, 101), allocate(900, 100), allocate(0, 1),
+                    allocate(2, -1), file("b", 1)}),
+            (Numbers{0, kNoSpace, 0, 0, kInvalid, kNoSpace}));
 }
 
 TEST_F(Scratch, HandsTheCallBackIfTheMachineHasLessThanItUses) {
