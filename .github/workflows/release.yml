@@ -26,10 +26,6 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - name: Emulate arm64, to compile its machine code
-        run: |
-          mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
-          printf %s ':arm64:M:18:\xb7\x00::/usr/bin/qemu-aarch64:' >/proc/sys/fs/binfmt_misc/register
       - uses: actions/cache/restore@v5
         id: cache
         with:

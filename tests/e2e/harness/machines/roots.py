@@ -29,13 +29,7 @@ unset SSL_CERT_FILE SSL_CERT_DIR https_proxy HTTPS_PROXY all_proxy ALL_PROXY
 exec chroot "$0" "$@"
 """
 
-# The node starts itself again to compile a module, so the kernel must know the emulator. In a user
-# namespace, the rule does not reach the rest of the machine. It matches bytes 18 and 19 of an ELF
-# file, its architecture.
-ENTER_ARM64 = r"""
-mount -t binfmt_misc none "$0" &&
-  printf %s ':arm64:M:18:\xb7\x00::/usr/bin/qemu-aarch64:' >"$0/register" && exec "$@"
-"""
+EMULATE_ARM64 = Path(__file__).resolve().parents[4] / "deploy/release/emulate-arm64"
 
 
 def wrap(folder: Path, commands: dict[str, list[str | Path]]) -> Programs:
@@ -56,12 +50,9 @@ def programs_in(root: Path, shared: Path) -> Programs:
 
 def emulated(dist: Path, folder: Path) -> Programs:
     """Returns the arm64 programs of a release. They need Linux 6.7 or newer."""
-    rules = folder / "binfmt"
-    rules.mkdir()
-    enter: list[str | Path] = ["unshare", "--map-root-user", "--mount", "sh", "-c", ENTER_ARM64]
     return wrap(
         folder / "arm64.bin",
-        {name: [*enter, rules, dist / f"{name}-linux-arm64"] for name in ["vcp", "vcp-node"]},
+        {name: [EMULATE_ARM64, dist / f"{name}-linux-arm64"] for name in ["vcp", "vcp-node"]},
     )
 
 
