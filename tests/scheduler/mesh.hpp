@@ -141,7 +141,7 @@ class Mesh {
 
   [[nodiscard]] bool answered(PollId poll) const { return answers_.contains(poll); }
 
-  Result<TaskPtr> report(const Offer& offer, RunStatus outcome, std::string output = "") {
+  static Report report_of(const Offer& offer, RunStatus outcome, std::string output = "") {
     Report report;
     report.task = offer.task->id;
     report.node = offer.lease.node;
@@ -150,7 +150,11 @@ class Mesh {
     report.outcome = outcome;
     report.result.output_sha256 = sha256(output);
     report.result.output.bytes = std::move(output);
-    auto reported = scheduler_->report(now_, report);
+    return report;
+  }
+
+  Result<TaskPtr> report(const Offer& offer, RunStatus outcome, std::string output = "") {
+    auto reported = scheduler_->report(now_, report_of(offer, outcome, std::move(output)));
     turn();
     return reported;
   }

@@ -2,9 +2,11 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "mesh.hpp"
+#include "stretches/long_mesh.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -92,6 +94,26 @@ TEST_F(Sets, EndWithWhatWasSubmittedWhenTheyAreCancelled) {
   EXPECT_EQ(mesh_.scheduler().cancel_set(mesh_.now(), set->id).error().code, Code::conflict);
 }
 
+TEST_F(Sets, NeverCompleteARunThatWasCancelledBetweenTwoSegments) {
+  mesh_.add_node(LongMesh::registration_of("a"));
+  TaskSpec spec;
+  spec.segments = 3;
+  spec.limits.files_bytes = 100;
+  const SetId run = mesh_.submit(std::move(spec))->spec->set->set;
+  Report report = Mesh::report_of(mesh_.lease("a").at(0), RunStatus::ok);
+  report.result.exit_code = model::kNextSegment;
+  report.result.written = WrittenFiles();
+  report.result.segment = Segment();
+  Scheduler& scheduler = mesh_.scheduler();
+  ASSERT_TRUE(scheduler.report(mesh_.now(), report).value()->wants_next());
+  ASSERT_TRUE(scheduler.cancel_set(mesh_.now(), run));
+  EXPECT_TRUE(scheduler.continue_runs(mesh_.now()).empty());
+  mesh_.turn();
+  const SetPtr retried = scheduler.reopen_set(mesh_.now(), run).value();
+  EXPECT_EQ(retried->completed, 1);
+  EXPECT_EQ(retried->status(), SetStatus::cancelled);
+}
+
 TEST_F(Sets, MayCancelTheRestWhenATaskFails) {
   mesh_.add_node("a");
   const SetPtr set = make(3, OnFailure::cancel);
@@ -169,6 +191,45 @@ TEST_F(After, TheyWaitForTheWholeSet) {
   mesh_.submit(in(set));
   end_next(RunStatus::ok);
   EXPECT_EQ(mesh_.lease("a").size(), 1);
+}
+
+TEST_F(After, TheyRunAfterASetThatWasReopenedAndOutlastsTheirOtherPredecessor) {
+  mesh_.add_node("a");
+  const SetPtr set = make(1);
+  const TaskPtr row = mesh_.submit(in(set));
+  const TaskPtr other = mesh_.submit();
+  const TaskPtr last = mesh_.submit(after({id(set), id(other)}, AfterFailure::run));
+  end_next(RunStatus::trap);
+  ASSERT_TRUE(mesh_.scheduler().reopen_set(mesh_.now(), set->id));
+  ASSERT_TRUE(mesh_.scheduler().submit(mesh_.now(), TaskSpec(*row->spec), TaskStatus::failed));
+  end_next(RunStatus::ok);
+  ASSERT_EQ(mesh_.task(other)->status, TaskStatus::completed);
+  end_next(RunStatus::ok);
+  ASSERT_EQ(now(set)->status(), SetStatus::completed);
+  end_next(RunStatus::ok);
+  EXPECT_EQ(mesh_.task(last)->status, TaskStatus::completed);
+}
+
+TEST_F(After, TheyBorrowNoFilesFromASetThatWasReopenedUntilItEndsAgain) {
+  mesh_.add_node("a");
+  const SetPtr set = make(1);
+  const TaskPtr row = mesh_.submit(in(set));
+  end_next(RunStatus::trap);
+  std::vector<TaskId> begun;
+  mesh_.observe([&begun](const Changes& changes) {
+    for (const TaskPtr& task : changes.to_begin) begun.push_back(task->id);
+  });
+  TaskSpec spec = after({id(set)}, AfterFailure::run);
+  spec.borrowed =
+      std::vector<model::BorrowedFiles>{{.path = "in", .from = id(set), .from_path = ""}};
+  Scheduler& scheduler = mesh_.scheduler();
+  const TaskId borrower = scheduler.submit(mesh_.now(), std::move(spec)).value()->id;
+  ASSERT_TRUE(scheduler.reopen_set(mesh_.now(), set->id));
+  ASSERT_TRUE(scheduler.submit(mesh_.now(), TaskSpec(*row->spec), TaskStatus::failed));
+  mesh_.turn();
+  EXPECT_TRUE(begun.empty());
+  end_next(RunStatus::ok);
+  EXPECT_EQ(begun, std::vector{borrower});
 }
 
 TEST_F(After, AFailureCancelsThemOneAfterTheOther) {

@@ -166,9 +166,9 @@ bool Dependencies::has_failed(const WorkId& id) const {
   return set->has_ended() && set->status() != SetStatus::completed;
 }
 
-/// Returns whether any predecessor of the task has not ended. The search resumes where the last one
-/// stopped, so that thousands of predecessors that end one by one take linear time. It wraps around
-/// because a set that has ended can be reopened.
+/// Returns whether any predecessor of the task has not ended, and makes the task wait for that one.
+/// The search resumes where the last one stopped, so that thousands of predecessors that end one by
+/// one take linear time. It wraps around because a set can be reopened after releasing the task.
 bool Dependencies::still_waits(const Task& task) {
   const std::vector<WorkId>& work = task.spec->after->work;
   const auto cursor = cursors_.find(task.id);
@@ -177,6 +177,7 @@ bool Dependencies::still_waits(const Task& task) {
     const std::size_t at = (first + i) % work.size();
     if (!is_open(work[at])) continue;
     if (at != first) cursors_[task.id] = at;
+    successors_.add(work[at], task.id);
     return true;
   }
   return false;
