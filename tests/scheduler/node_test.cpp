@@ -4,6 +4,24 @@
 namespace vcp::scheduler {
 namespace {
 
+TEST(Node, ExpiresOnlyAfterItHasBeenSilentForTheWholeRetentionPeriod) {
+  Settings settings;
+  settings.forget_nodes_after = std::chrono::days(1);
+  Mesh mesh(settings);
+  mesh.add_node("silent");
+  mesh.add_node("seen");
+  mesh.pass(std::chrono::hours(23));
+  EXPECT_TRUE(mesh.scheduler().expired_nodes(mesh.now()).empty());
+  ASSERT_TRUE(mesh.beat("seen").has_value());
+  mesh.pass(std::chrono::hours(1));
+  ASSERT_TRUE(mesh.node("seen")->offline);
+  EXPECT_EQ(mesh.scheduler().expired_nodes(mesh.now()), std::vector{NodeId{"silent"}});
+
+  ASSERT_TRUE(mesh.beat("seen").has_value());
+  mesh.set_clock(std::chrono::days(2));
+  EXPECT_EQ(mesh.scheduler().expired_nodes(mesh.now()), std::vector{NodeId{"silent"}});
+}
+
 TEST(Node, HealthFollowsTheFormula) {
   Node node;
   node.registration.capabilities.bandwidth_mbps = 500;

@@ -82,6 +82,23 @@ TEST_F(PlacedGang, IsPlacedAgainAsAWholeWithHigherEpochsWhenARankFails) {
   for (const Offer& offer : offers_) EXPECT_GT(offer.lease.epoch, before[1].lease.epoch);
 }
 
+TEST_F(PlacedGang, ReleasesTheContentOfADiscardedResultOnce) {
+  std::vector<Digest> released;
+  mesh_.observe([&released](const Changes& changes) {
+    for (const auto& [owner, digest] : changes.dropped_contents) released.push_back(digest);
+  });
+  Report report = Mesh::report_of(offers_.at(0), RunStatus::ok, "large");
+  report.result.output = {.bytes = {}, .content = sha256("large"), .size = 5};
+  ASSERT_TRUE(mesh_.scheduler().report(mesh_.now(), report).has_value());
+  mesh_.turn();
+  EXPECT_TRUE(released.empty());
+  ASSERT_TRUE(mesh_.report(offers_.at(1), RunStatus::node_error).has_value());
+  EXPECT_EQ(released, std::vector{sha256("large")});
+  ASSERT_TRUE(mesh_.scheduler().cancel(mesh_.now(), task_->id).has_value());
+  mesh_.turn();
+  EXPECT_EQ(released.size(), 1U);
+}
+
 TEST_F(PlacedGang, FailsWithTheReasonOfARankThatTraps) {
   ASSERT_EQ(offers_.size(), 2U);
   ASSERT_TRUE(mesh_.report(offers_[1], RunStatus::trap).has_value());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "long_mesh.hpp"
@@ -285,6 +286,33 @@ TEST(SecondChance, LetsTheOnlyNodeFinishWithAllItsWorkRechecked) {
     EXPECT_EQ(mesh.node("only")->confirmed_stretches, 0U);
     EXPECT_TRUE(mesh.current()->checks.is_confirmed_by_rerun());
   }
+}
+
+TEST(SecondChance, StaysFullyRecheckedAfterOtherTasksEndTheProbation) {
+  LongMesh mesh(30 * LongMesh::kStretch);
+  Registration node = LongMesh::registration_of("only");
+  node.slots = node.threads = 2;
+  mesh.add_node(node);
+  mesh.conducts["only"] = forging([](Report&, std::vector<Checkpoint>& list) {
+    for (Checkpoint& checkpoint : list) ++checkpoint.gas;
+  });
+  mesh.begin(LongMesh::spec_of({.mode = VerificationMode::recheck, .probability = 0.5}));
+  mesh.play_until([&] { return !mesh.caught().empty(); });
+  mesh.conducts["only"] = {};
+  mesh.play_until([&] { return mesh.verified().stretches >= 3; });
+  const Offer held = mesh.offers().at(0);
+  ASSERT_TRUE(mesh.node("only")->is_on_probation());
+  for (std::uint32_t left = mesh.node("only")->probation_left(); left > 0; --left) {
+    TaskSpec spec;
+    spec.verification.mode = VerificationMode::recheck;
+    const TaskPtr other = mesh.submit(std::move(spec));
+    ASSERT_TRUE(mesh.report(mesh.lease("only").at(0), RunStatus::ok).has_value());
+    mesh.run_again(other, RunStatus::ok);
+  }
+  ASSERT_FALSE(mesh.node("only")->is_on_probation());
+  mesh.answer(held);
+  mesh.expect_true_result();
+  EXPECT_TRUE(mesh.current()->checks.is_confirmed_by_rerun());
 }
 
 TEST(SecondChance, IsAlsoGivenWithoutCheckpoints) {

@@ -51,6 +51,48 @@ TEST(Stretches, MakeOneTaskWithABoundedRecord) {
   EXPECT_EQ(mesh.node("a")->completed + mesh.node("b")->completed, 1U);
 }
 
+TEST(Stretches, KeepAVoucherOnProbationWhenTheyHaveTooMany) {
+  LongMesh mesh((kMaxVouchers + 2) * LongMesh::kStretch);
+  mesh.join("0", {.lies_from = 1});
+  mesh.begin(LongMesh::spec_of({.mode = VerificationMode::recheck}));
+  mesh.round();
+  ASSERT_TRUE(mesh.scheduler().cancel(mesh.now(), mesh.current()->id).has_value());
+  mesh.begin(LongMesh::spec_of());
+  for (std::size_t i = 0; i <= kMaxVouchers; ++i) {
+    mesh.play_until([&] { return mesh.verified().stretches > i; });
+    mesh.leave(std::to_string(i));
+    mesh.join(std::to_string(i + 1));
+  }
+  const std::vector<model::Voucher> vouchers = mesh.verified().vouchers;
+  ASSERT_EQ(vouchers.size(), kMaxVouchers);
+  EXPECT_EQ(vouchers.front().node.value, "0");
+  EXPECT_TRUE(vouchers.front().on_probation);
+  EXPECT_EQ(vouchers.back().node.value, std::to_string(kMaxVouchers));
+}
+
+TEST(Stretches, DoNotTrustLiarsWhoseConvictionsHaveLeftTheRecord) {
+  constexpr std::size_t kLiars = 34;
+  LongMesh mesh(2 * kLiars * LongMesh::kStretch);
+  mesh.join("honest");
+  mesh.begin(LongMesh::spec_of(kLongRefereed));
+  for (std::size_t i = 0; i < kLiars; ++i) {
+    mesh.join(std::to_string(i), {.lies_from = 1});
+    mesh.play_until([&] { return mesh.caught().size() > i; });
+    mesh.conducts.erase(std::to_string(i));
+  }
+  ASSERT_EQ(mesh.verified().checks.disputes, kLiars);
+  const TaskPtr task = mesh.current();
+  EXPECT_EQ(std::ranges::count(task->node_results, Judgement::disputed, &NodeResult::judgement),
+            32);
+  mesh.leave("honest");
+  mesh.conducts["0"] = mesh.conducts["1"] = {.lies_from = 1};
+  mesh.play_until([&] { return mesh.caught().size() > kLiars; });
+  EXPECT_GT(mesh.caught().size(), kLiars);
+  mesh.join("one");
+  mesh.join("two");
+  mesh.expect_true_result();
+}
+
 TEST(Stretches, HaveTheGasThatTheTaskFixes) {
   for (const std::uint64_t gas : {1'000ULL, 1'000'000'000'007ULL}) {
     LongMesh mesh(100);

@@ -207,6 +207,26 @@ TEST(RepairWithCheckpoints, TheCoordinatorChecksEveryStretch) {
 // --- Sets
 
 /// A completed set of one row with the result "old", whose repair has been submitted.
+TEST_F(Repairs, AreRefusedUntilTheCancellationOfTheirSetIsOver) {
+  constexpr std::uint32_t kRows = 1'500;  // One step cannot cancel them all.
+  Scheduler& scheduler = mesh_.scheduler();
+  const SetId set = scheduler.create_set(mesh_.now(), {.tasks = kRows})->id;
+  TaskSpec row;
+  row.set = SetPosition{.set = set};
+  const TaskPtr old = mesh_.submit(row);
+  answer("a", "truth");
+  for (std::uint32_t i = 1; i < kRows; ++i) mesh_.submit(row);
+  ASSERT_TRUE(scheduler.cancel_set(mesh_.now(), set).has_value());
+  const auto refused = scheduler.submit(mesh_.now(), spec_to_repair(*mesh_.task(old)));
+  ASSERT_FALSE(refused.has_value());
+  EXPECT_EQ(refused.error().message, "the set is still being cancelled");
+  mesh_.turn();
+  const TaskPtr task = repair_of(old);
+  answer("b", "truth");
+  EXPECT_EQ(effect(task), "confirmed");
+  EXPECT_EQ(scheduler.find_set(set)->status(), SetStatus::cancelled);
+}
+
 class RepairedSet : public Repairs {
  protected:
   RepairedSet() {

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -26,14 +27,18 @@ class SharingCoordinator {
 
   /// Simulates a new process that uses the same data.
   void start() {
-    lead_.reset();
-    store_.reset();
+    stop();
     auto opened = SharedStore::open(options_, random_);
     if (!opened) {
       ADD_FAILURE() << opened.error().message;
       return;
     }
     store_ = std::move(*opened);
+  }
+
+  void stop() {
+    lead_.reset();
+    store_.reset();
   }
 
   /// Waits until this coordinator is the leader.
@@ -45,6 +50,7 @@ class SharingCoordinator {
 
   void resign() { lead_.reset(); }
 
+  [[nodiscard]] const std::filesystem::path& directory() const { return directory_.path(); }
   [[nodiscard]] SharedStore& store() { return *store_; }
   [[nodiscard]] SharedStore::Leadership& leads() { return *lead_; }
   [[nodiscard]] Backend& records() { return lead_->records(); }

@@ -12,6 +12,7 @@
 
 #include "coordinator.hpp"
 #include "postgresql/election/leader_lease.hpp"
+#include "postgresql/follower.hpp"
 #include "postgresql/libpq/postgres_tables.hpp"
 #include "postgresql/replica.hpp"
 #include "server.hpp"
@@ -170,6 +171,56 @@ TEST_F(SharedStoreTest, ANewCoordinatorBeginsWithASnapshotAndTheLogAfterIt) {
     EXPECT_EQ(second.get("key " + std::to_string(key % 50)), value + std::to_string(key));
   }
   EXPECT_EQ(second.get("last"), "1");
+}
+
+TEST_F(SharedStoreTest, ADamagedLocalCopyIsRebuiltWithAllRecords) {
+  SharingCoordinator first(database_);
+  first.lead();
+  ASSERT_TRUE(first.put("a", "1"));
+  ASSERT_TRUE(first.put("b", "2"));
+  first.stop();
+  const std::filesystem::path current = first.directory() / "records/rocksdb/CURRENT";
+  ASSERT_TRUE(std::filesystem::exists(current));
+  write_file(current, "damaged");
+  first.start();
+  ASSERT_FALSE(HasFailure());
+  first.lead();
+  EXPECT_EQ(first.get("a"), "1");
+  EXPECT_EQ(first.get("b"), "2");
+}
+
+TEST_F(SharedStoreTest, AFollowerNeitherSkipsAGapInTheLogNorTakesOver) {
+  SharingCoordinator first(database_);
+  first.lead();
+  for (const char* value : {"1", "2", "3"}) ASSERT_TRUE(first.put("a", value));
+  first.resign();
+  sql("delete from vcp_log where position = 2");
+  const TemporaryDirectory directory;
+  const auto replica = RocksReplica::open(directory.path(), {}).value();
+  ConnectionPool pool(database_);
+  PostgresTables tables(pool, [](auto) { return true; });
+  const BootClock clock;
+  SystemRandom random;
+  Follower follower(tables, clock, random, *replica, "second",
+                    [](const Leader&) { return Result<>(); });
+  const Result<bool> leads = follower.poll();
+  ASSERT_FALSE(leads.has_value());
+  EXPECT_THAT(leads.error().message, HasSubstr("log was truncated"));
+  EXPECT_EQ(replica->records().get(Table::active, "a").value(), "1");
+}
+
+TEST_F(SharedStoreTest, DamagedContentInTheCacheIsRefusedAndThenFetchedAgain) {
+  SharingCoordinator first(database_);
+  const TemporaryDirectory directory;
+  SystemRandom random;
+  first.lead();
+  auto contents = ContentStore::open(directory.path(), random, &first.leads().contents(), 1 << 20);
+  const Digest digest = contents->put("some bytes").value();
+  write_file(contents->path(digest), "some b1tes");
+  const Result<std::string> refused = contents->read(digest);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Code::unavailable);
+  EXPECT_EQ(contents->read(digest).value(), "some bytes");
 }
 
 TEST_F(SharedStoreTest, ContentIsThereForTheNextLeader) {
