@@ -80,8 +80,9 @@ download_patiently "$url/join/vcp-node/$architecture" "$program" ||
     "Ask for a new invitation. If that fails too, something on the network changes downloads."
 
 "$program" --version >/dev/null || stop "The coordinator's vcp-node cannot start on this machine." \
-  "It may need libraries or a kernel that this system lacks; see the error above. Ask the" \
-  "operator to offer a static build, or install the missing libraries and paste the line again." \
+  "It may need libraries or a kernel that this system lacks, or the coordinator's copy may be" \
+  "damaged; see the error above. Ask the operator to check it or to offer a static build, or" \
+  "install the missing libraries and paste the line again." \
   "$by_hand"
 
 # The machine code only saves time, so the machine also joins without it.

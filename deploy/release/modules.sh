@@ -2,11 +2,13 @@
 # shellcheck shell=bash disable=SC2154
 # Adds the WebAssembly modules of a release to $dist. To be sourced after debian.sh.
 
-# scripts/quickstart --from runs this module.
-add_example() {
+# scripts/quickstart --from unpacks these, because the manual uses them.
+add_examples() (
   logged ninja -C "$root/build/portable-amd64" examples
-  install --mode=644 "$root/build/portable-amd64/examples/wordcount.wasm" "$dist"
-}
+  cd "$root/build/portable-amd64/examples" || exit
+  tar --create --gzip --file "$dist/vcp-examples.tar.gz" --owner=0 --group=0 --numeric-owner \
+    --mode=644 -- *.wasm *.wat
+)
 
 add_inference_program() {
   # Everything else can be built with Debian's Rust.

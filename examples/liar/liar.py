@@ -135,9 +135,10 @@ def demonstrate(mesh: Mesh) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bin-dir", type=Path,
-                        help="where the programs are (default: build/release/bin, or the PATH)")
+                        help="where the programs are (default: the quickstart's, or the PATH)")
     given = parser.parse_args().bin_dir
-    folders = [str(given)] if given else [f"{ROOT}/build/release/bin", *os.get_exec_path()]
+    usual = [f"{ROOT}/build/release/bin", f"{ROOT}/build/download/bin", *os.get_exec_path()]
+    folders = [str(given)] if given else usual
     path = os.pathsep.join(os.path.abspath(folder) for folder in folders)
     for program in ("vcpd", "vcp-node", "vcp"):
         if not shutil.which(program, path=path):

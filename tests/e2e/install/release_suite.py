@@ -172,9 +172,16 @@ def test_the_checksums_cover_every_file() -> None:
     assert names | {"SHA256SUMS"} == {file.name for file in DIST.iterdir()}
 
 
-def test_the_quickstart_runs_the_release() -> None:
+def test_the_quickstart_runs_the_release(use: Use, tmp_path: Path) -> None:
     printed = succeed(ROOT / "scripts/quickstart", "--once", "--from", DIST)
     assert "100 the" in printed and "weakest link: rechecked" in printed
+
+    download = ROOT / "build/download"
+    daemon = Daemon(use(Programs(download / "bin")), tmp_path / "vcpd").start(TIMEOUT_SEC)
+    assert_offers_both_architectures(daemon)
+    manual = "".join(page.read_text() for page in (ROOT / "docs").rglob("*.md"))
+    examples = set(re.findall(r"build/release/(examples/\w+\.\w+)", manual))
+    assert examples and [it for it in examples if not (download / it).exists()] == []
 
 
 @pytest.mark.parametrize("platform", ["any", "x86_64"])

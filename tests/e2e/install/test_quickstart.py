@@ -30,7 +30,8 @@ WITHOUT_RUST = {
     "apt-get": 'echo "$@" >>~/apt.log',
 }
 WITHOUT_BUILD_TOOLS = dict.fromkeys(["apt-get", "c++", "cmake", "ninja", "sudo"], "exit 1")
-RELEASED = ["vcp-linux-amd64", "vcp-node-linux-amd64", "vcpd-linux-amd64", "wordcount.wasm"]
+RELEASED = ["vcp-linux-amd64", "vcp-node-linux-amd64", "vcpd-linux-amd64", "vcp-node-linux-arm64",
+            "vcp-machine-code-amd64.tar.gz", "vcp-examples.tar.gz"]
 
 
 @pytest.fixture
@@ -73,7 +74,11 @@ def release(programs: Programs, tmp_path: Path) -> Path:
     for name in ("vcp", "vcp-node", "vcpd"):
         script = f'#!/bin/sh\ntouch ~/started\nexec {shlex.quote(str(programs.path(name)))} "$@"\n'
         (folder / f"{name}-linux-amd64").write_text(script)
-    shutil.copy(programs.bin_dir.parent / "examples/wordcount.wasm", folder)
+    (folder / "vcp-node-linux-arm64").write_text("a program")
+    (folder / "vcp-machine-code").mkdir()
+    succeed("tar", "-czf", "vcp-machine-code-amd64.tar.gz", "vcp-machine-code", cwd=folder)
+    succeed("tar", "-czf", folder / "vcp-examples.tar.gz", "wordcount.wasm",
+            cwd=programs.bin_dir.parent / "examples")
     write_checksums(folder, RELEASED)
     return folder
 
@@ -137,6 +142,8 @@ def test_a_release_gives_the_same_result(
     assert "100 the" in done.stdout and "weakest link: rechecked" in done.stdout
     assert "stay in build/download/bin" in done.stdout and (tmp_path / "started").exists()
     assert sorted(os.listdir(tmp_path / "a checkout/build/download")) == ["bin", "examples"]
+    for_nodes = {"vcp-machine-code", "vcp-machine-code-amd64.tar.gz", "vcp-node-linux-arm64"}
+    assert for_nodes < set(os.listdir(tmp_path / "a checkout/build/download/bin"))
 
 
 @pytest.mark.parametrize("name", RELEASED)
@@ -145,7 +152,7 @@ def test_nothing_is_run_or_kept_if_a_file_has_changed(
 ) -> None:
     (release / name).write_bytes((release / name).read_bytes()[:-1])
     done = quickstart_from(url)
-    assert done.returncode == 1 and f"{name} from {url} does not have its hash" in done.stderr
+    assert done.returncode == 1 and f"{name} from {url} differs from its hash" in done.stderr
     assert not (tmp_path / "started").exists()
     assert not any(it.is_file() for it in (tmp_path / "a checkout/build").rglob("*"))
 
@@ -165,10 +172,12 @@ def test_it_says_why_a_release_is_unusable(
     (release / "vcpd-linux-amd64").write_text("#!/bin/sh\necho old glibc >&2; exit 1")
     write_checksums(release, RELEASED)
     assert "old glibc\nquickstart: the released vcpd cannot start" in refusal(release)
-    (release / "wordcount.wasm").unlink()
-    assert "cannot get wordcount.wasm" in refusal(release)
+    (release / "vcp-examples.tar.gz").unlink()
+    assert "cannot get vcp-examples.tar.gz" in refusal(release)
     write_checksums(release, RELEASED[:-1])
-    assert "does not list wordcount.wasm" in refusal(release)
+    assert "does not list vcp-examples.tar.gz" in refusal(release)
+    (release / "SHA256SUMS").write_text("<html>Sign in</html>")
+    assert "needs a login" in refusal(url)
 
 
 def test_the_liar_is_caught_and_leaves_nothing(programs: Programs, tmp_path: Path) -> None:
