@@ -74,10 +74,19 @@ std::optional<Dependencies::Stopped> Dependencies::process_released() {
   const auto [id, predecessor, failure] = successors_.take_released();
   TaskEntry* const entry = tasks_.find_active(id);
   if (entry == nullptr) return std::nullopt;  // The task was cancelled.
-  if (!failure.empty() && entry->record->spec->after->needs_success_of(predecessor)) {
+  const After& after = *entry->record->spec->after;
+  if (!failure.empty() && after.needs_success_of(predecessor)) {
     return Stopped{*entry, stopped_by_predecessor(failure)};
   }
-  if (!still_waits(*entry->record)) begin(*entry);
+  if (still_waits(*entry->record)) return std::nullopt;
+  // A repair can have failed a set that had completed when it released the task.
+  for (const WorkId& before : after.work) {
+    const SetPtr set = sets_.find({before.bytes});
+    if (set && has_failed(before) && after.needs_success_of(before)) {
+      return Stopped{*entry, stopped_by_predecessor(failure_of(*set))};
+    }
+  }
+  begin(*entry);
   return std::nullopt;
 }
 

@@ -180,10 +180,7 @@ void Sets::count_end(Entry& entry, const Task& task) {
 
 void Sets::release_if_ended(const Set& set) {
   if (!set.has_ended()) return;
-  successors_.release({set.id.bytes}, set.status() == SetStatus::completed
-                                          ? std::string()
-                                          : "set " + set.id.to_string() + ' ' +
-                                                std::string(to_string(set.status())));
+  successors_.release({set.id.bytes}, failure_of(set));
 }
 
 // --- Repairs

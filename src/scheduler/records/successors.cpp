@@ -7,6 +7,11 @@
 
 namespace vcp::scheduler {
 
+std::string failure_of(const Set& set) {
+  if (set.status() == SetStatus::completed) return {};
+  return "set " + set.id.to_string() + ' ' + std::string(to_string(set.status()));
+}
+
 void Successors::release(const WorkId& predecessor, std::string failure) {
   auto waiting = waiting_.extract(predecessor);
   if (waiting.empty()) return;

@@ -12,6 +12,9 @@
 
 namespace vcp::scheduler {
 
+/// Says how an ended set has failed, or returns "" if it has completed.
+[[nodiscard]] std::string failure_of(const Set& set);
+
 /// Records which tasks are waiting for a task or set to end, or need its files. When the task or
 /// set ends, its successors are released, to be taken one at a time.
 class Successors {

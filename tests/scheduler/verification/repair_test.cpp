@@ -206,7 +206,6 @@ TEST(RepairWithCheckpoints, TheCoordinatorChecksEveryStretch) {
 
 // --- Sets
 
-/// A completed set of one row with the result "old", whose repair has been submitted.
 TEST_F(Repairs, AreRefusedUntilTheCancellationOfTheirSetIsOver) {
   constexpr std::uint32_t kRows = 1'500;  // One step cannot cancel them all.
   Scheduler& scheduler = mesh_.scheduler();
@@ -227,6 +226,7 @@ TEST_F(Repairs, AreRefusedUntilTheCancellationOfTheirSetIsOver) {
   EXPECT_EQ(scheduler.find_set(set)->status(), SetStatus::cancelled);
 }
 
+/// A completed set of one row with the result "old", whose repair has been submitted.
 class RepairedSet : public Repairs {
  protected:
   RepairedSet() {
@@ -274,6 +274,21 @@ TEST_F(RepairedSet, CountsAConfirmedFailureInPlaceOfTheResult) {
   EXPECT_EQ(set()->status(), SetStatus::failed);
   EXPECT_EQ(set()->completed, 0U);
   EXPECT_EQ(set()->results_changed, 1U);
+}
+
+TEST_F(RepairedSet, StopsASuccessorThatStillWaitedWhenItFailed) {
+  answer("b", "old");
+  const TaskPtr other = mesh_.submit();
+  const Offer held = mesh_.lease("d").at(0);
+  TaskSpec spec;
+  spec.after = model::After{.work = {{id_.bytes}, {other->id.bytes}}};
+  const TaskPtr successor = mesh_.submit(std::move(spec));
+  const TaskPtr second = repair_of(task_);
+  answer("c", "", RunStatus::trap);
+  confirm(second, "", RunStatus::trap);
+  ASSERT_EQ(set()->status(), SetStatus::failed);
+  ASSERT_TRUE(mesh_.report(held, RunStatus::ok).has_value());
+  EXPECT_EQ(status(successor), TaskStatus::cancelled);
 }
 
 TEST_F(RepairedSet, StaysCompletedIfTheRepairFails) {
