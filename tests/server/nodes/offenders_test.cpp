@@ -69,6 +69,21 @@ TEST_F(SuspectResults, AnOffenceOfAnOlderReleaseCoversOnlyTheLeasesOfThatRelease
   EXPECT_TRUE(is_suspect());
 }
 
+TEST_F(SuspectResults, AFullListOfVouchersMayHaveDroppedTheLiar) {
+  const model::Voucher honest{.node = {"honest"}, .held_at = Time(Duration(20))};
+  task_.created_at = Time(Duration(10));
+  model::Stretches stretches;
+  stretches.verified.vouchers.assign(model::kMaxVouchers, honest);
+  task_.stretches = stretches;
+  catch_liar(5);
+  EXPECT_FALSE(is_suspect());
+  catch_liar(15);
+  EXPECT_TRUE(is_suspect());
+  stretches.verified.vouchers.pop_back();
+  task_.stretches = stretches;
+  EXPECT_FALSE(is_suspect());
+}
+
 TEST_F(SuspectResults, AQuorumStandsIfEnoughOthersAgreed) {
   require_quorum();
   add_answer("liar");

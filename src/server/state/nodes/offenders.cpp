@@ -42,6 +42,7 @@ bool Offenders::is_suspect(const model::Task& task) const {
   if (task.stretches && rests_on_caught_node(task.stretches->verified)) return true;
 
   const SharedLock lock(mutex_);
+  if (may_have_forgotten_offender(task)) return true;
   const auto is_accepted = [](const model::NodeResult& answer) {
     return answer.judgement == model::Judgement::accepted;
   };
@@ -69,6 +70,22 @@ bool Offenders::rests_on_caught_node(const model::VerifiedPart& verified) const 
            was_caught_after({.node = each.node, .granted_at = each.held_at, .screened = true});
   };
   return std::ranges::any_of(verified.vouchers, was_caught);
+}
+
+/// Returns whether the task's list of vouchers is full, and a node that it may have dropped from
+/// that list was caught since.
+bool Offenders::may_have_forgotten_offender(const model::Task& task) const {
+  if (!task.stretches) return false;
+  const auto& vouchers = task.stretches->verified.vouchers;
+  if (vouchers.size() < model::kMaxVouchers) return false;
+  // A resumed task has vouchers that are older than itself.
+  const Time begun = std::min(task.created_at, vouchers.front().held_at);
+  for (const auto& [name, nodes] : caught_) {
+    for (const auto& [registered_at, caught_at] : nodes) {
+      if (registered_at <= vouchers.back().held_at && caught_at >= begun) return true;
+    }
+  }
+  return false;
 }
 
 /// Returns whether the holder of the lease was caught later.

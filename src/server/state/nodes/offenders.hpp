@@ -41,6 +41,8 @@ class Offenders {
   [[nodiscard]] bool rests_on_caught_node(const model::VerifiedPart& verified) const;
 
  private:
+  [[nodiscard]] bool may_have_forgotten_offender(const model::Task& task) const
+      VCP_REQUIRES_SHARED(mutex_);
   [[nodiscard]] bool was_caught_after(const model::Lease& lease) const VCP_REQUIRES_SHARED(mutex_);
 
   mutable SharedMutex mutex_;

@@ -31,7 +31,9 @@ void TaskSummary::add(const model::Task& task) {
   add_key(spec.module.view());
   for (const model::NodeResult& result : task.node_results) add_key(result.lease.node.value);
   if (!task.stretches) return;
-  for (const auto& voucher : task.stretches->verified.vouchers) add_key(voucher.node.value);
+  const auto& vouchers = task.stretches->verified.vouchers;
+  for (const auto& voucher : vouchers) add_key(voucher.node.value);
+  if (vouchers.size() >= model::kMaxVouchers) keys_.set();  // Any node may have been dropped.
 }
 
 void TaskSummary::add(const TaskSummary& other) {
