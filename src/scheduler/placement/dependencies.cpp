@@ -74,19 +74,10 @@ std::optional<Dependencies::Stopped> Dependencies::process_released() {
   const auto [id, predecessor, failure] = successors_.take_released();
   TaskEntry* const entry = tasks_.find_active(id);
   if (entry == nullptr) return std::nullopt;  // The task was cancelled.
-  const After& after = *entry->record->spec->after;
-  if (!failure.empty() && after.needs_success_of(predecessor)) {
+  if (!failure.empty() && entry->record->spec->after->needs_success_of(predecessor)) {
     return Stopped{*entry, stopped_by_predecessor(failure)};
   }
-  if (still_waits(*entry->record)) return std::nullopt;
-  // A repair can have failed a set that had completed when it released the task.
-  for (const WorkId& before : after.work) {
-    const SetPtr set = sets_.find({before.bytes});
-    if (set && has_failed(before) && after.needs_success_of(before)) {
-      return Stopped{*entry, stopped_by_predecessor(failure_of(*set))};
-    }
-  }
-  begin(*entry);
+  if (!still_waits(*entry->record)) begin(*entry);
   return std::nullopt;
 }
 
@@ -109,10 +100,8 @@ void Dependencies::begin(TaskEntry& entry) {
 void Dependencies::admit_borrowers() {
   for (auto admitted = borrowers_.admit(); !admitted.empty(); admitted = borrowers_.admit()) {
     for (const TaskId& id : admitted) {
-      TaskEntry& entry = tasks_.at(id);
-      if (still_waits(*entry.record)) {  // A set has been reopened, so its files are incomplete.
+      if (still_waits(*tasks_.at(id).record)) {  // A set has been reopened or has failed since.
         borrowers_.remove(id);
-        wait(entry);
       } else {
         to_begin_.push_back(id);
       }
@@ -178,6 +167,7 @@ bool Dependencies::has_failed(const WorkId& id) const {
 /// Returns whether any predecessor of the task has not ended, and makes the task wait for that one.
 /// The search resumes where the last one stopped, so that thousands of predecessors that end one by
 /// one take linear time. It wraps around because a set can be reopened after releasing the task.
+/// A repair can also fail such a set, which then releases the task again, to be cancelled.
 bool Dependencies::still_waits(const Task& task) {
   const std::vector<WorkId>& work = task.spec->after->work;
   const auto cursor = cursors_.find(task.id);
@@ -187,6 +177,13 @@ bool Dependencies::still_waits(const Task& task) {
     if (!is_open(work[at])) continue;
     if (at != first) cursors_[task.id] = at;
     successors_.add(work[at], task.id);
+    return true;
+  }
+  for (const WorkId& before : work) {
+    const SetPtr set = sets_.find({before.bytes});
+    if (!set || !has_failed(before) || !task.spec->after->needs_success_of(before)) continue;
+    successors_.add(before, task.id);
+    successors_.release(before, failure_of(*set));
     return true;
   }
   return false;

@@ -291,6 +291,24 @@ TEST_F(RepairedSet, StopsASuccessorThatStillWaitedWhenItFailed) {
   EXPECT_EQ(status(successor), TaskStatus::cancelled);
 }
 
+TEST_F(RepairedSet, StopsASuccessorThatHadNotBorrowedItsFilesWhenItFailed) {
+  answer("b", "old");
+  TaskSpec spec;
+  spec.after = model::After{.work = {{id_.bytes}}};
+  spec.borrowed =
+      std::vector<model::BorrowedFiles>{{.path = "in", .from = {id_.bytes}, .from_path = ""}};
+  std::vector<TaskPtr> ahead(10);  // Their file lists leave no room for another.
+  for (TaskPtr& task : ahead) task = mesh_.submit(spec);
+  const TaskPtr successor = mesh_.submit(spec);
+  const TaskPtr second = repair_of(task_);
+  answer("c", "", RunStatus::trap);
+  confirm(second, "", RunStatus::trap);
+  for (const TaskPtr& task : ahead) ASSERT_TRUE(mesh_.scheduler().cancel(mesh_.now(), task->id));
+  mesh_.turn();
+  mesh_.turn();
+  EXPECT_EQ(status(successor), TaskStatus::cancelled);
+}
+
 TEST_F(RepairedSet, StaysCompletedIfTheRepairFails) {
   answer("b", "new");
   fail_to_run(task_);
