@@ -55,7 +55,8 @@ std::optional<Restarts> find_reason_to_restart(const Views& views, const model::
                                                const model::TaskSpec& spec) {
   if (!have_same_sandbox(*attempt.spec, spec)) return kOtherObservableLimits;
   if (!have_same_files(*attempt.spec, spec)) return kOtherSourceFiles;
-  if (views.offenders.is_suspect(attempt) || views.offenders.rests_on_caught_node(verified)) {
+  if (views.offenders.is_suspect(attempt) ||
+      views.offenders.rests_on_caught_node(attempt, verified)) {
     return kSuspectKeptState;
   }
   return std::nullopt;

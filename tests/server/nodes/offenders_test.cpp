@@ -11,6 +11,7 @@
 #include "records/keys.hpp"
 #include "records/records.hpp"
 #include "retention/retention.hpp"
+#include "state/tasks/zone_map.hpp"
 #include "vcp/store/memory.hpp"
 
 namespace vcp::server {
@@ -79,6 +80,10 @@ TEST_F(SuspectResults, AFullListOfVouchersMayHaveDroppedTheLiar) {
   EXPECT_FALSE(is_suspect());
   catch_liar(15);
   EXPECT_TRUE(is_suspect());
+  EXPECT_TRUE(offenders_.rests_on_caught_node(task_, stretches.verified));
+  TaskSummary zone;
+  zone.add(task_);
+  EXPECT_TRUE(zone.may_match({.suspect = &offenders_}));
   stretches.verified.vouchers.pop_back();
   task_.stretches = stretches;
   EXPECT_FALSE(is_suspect());

@@ -115,7 +115,7 @@ Async<Result<PartialOutput>> open_partial_output(State& api, model::TaskPtr task
                         .content = *verified.state->file.content,
                         .checkpoints = verified.checks.verified.count,
                         .is_suspect = api.views.offenders.is_suspect(*task) ||
-                                      api.views.offenders.rests_on_caught_node(verified)};
+                                      api.views.offenders.rests_on_caught_node(*task, verified)};
   if (expected && *expected != partial.checkpoint.hash) {
     co_return fail(Code::conflict, "the task has replaced that state");
   }

@@ -39,10 +39,9 @@ bool Offenders::is_suspect(const model::Task& task) const {
   const model::Replication policy = model::replication_of(task);
   // Nobody could repeat a training run, and an anonymous one must not reveal its nodes.
   if (policy.pools()) return false;
-  if (task.stretches && rests_on_caught_node(task.stretches->verified)) return true;
+  if (task.stretches && rests_on_caught_node(task, task.stretches->verified)) return true;
 
   const SharedLock lock(mutex_);
-  if (may_have_forgotten_offender(task)) return true;
   const auto is_accepted = [](const model::NodeResult& answer) {
     return answer.judgement == model::Judgement::accepted;
   };
@@ -63,20 +62,22 @@ bool Offenders::is_suspect(const model::Task& task) const {
   return std::ranges::any_of(task.node_results, is_doubtful);
 }
 
-bool Offenders::rests_on_caught_node(const model::VerifiedPart& verified) const {
+bool Offenders::rests_on_caught_node(const model::Task& task,
+                                     const model::VerifiedPart& verified) const {
   const SharedLock lock(mutex_);
   const auto was_caught = [this](const model::Voucher& each) VCP_REQUIRES_SHARED(mutex_) {
     return (each.on_probation && caught_.contains(each.node)) ||
            was_caught_after({.node = each.node, .granted_at = each.held_at, .screened = true});
   };
-  return std::ranges::any_of(verified.vouchers, was_caught);
+  return std::ranges::any_of(verified.vouchers, was_caught) ||
+         may_have_forgotten_offender(task, verified);
 }
 
 /// Returns whether the task's list of vouchers is full, and a node that it may have dropped from
 /// that list was caught since.
-bool Offenders::may_have_forgotten_offender(const model::Task& task) const {
-  if (!task.stretches) return false;
-  const auto& vouchers = task.stretches->verified.vouchers;
+bool Offenders::may_have_forgotten_offender(const model::Task& task,
+                                            const model::VerifiedPart& verified) const {
+  const auto& vouchers = verified.vouchers;
   if (vouchers.size() < model::kMaxVouchers) return false;
   // A resumed task has vouchers that are older than itself.
   const Time begun = std::min(task.created_at, vouchers.front().held_at);

@@ -38,10 +38,12 @@ class Offenders {
 
   /// Returns whether the verified part of a task with checkpoints needs the word of a node that was
   /// caught later, or was on probation for a wrong result of its own.
-  [[nodiscard]] bool rests_on_caught_node(const model::VerifiedPart& verified) const;
+  [[nodiscard]] bool rests_on_caught_node(const model::Task& task,
+                                          const model::VerifiedPart& verified) const;
 
  private:
-  [[nodiscard]] bool may_have_forgotten_offender(const model::Task& task) const
+  [[nodiscard]] bool may_have_forgotten_offender(const model::Task& task,
+                                                 const model::VerifiedPart& verified) const
       VCP_REQUIRES_SHARED(mutex_);
   [[nodiscard]] bool was_caught_after(const model::Lease& lease) const VCP_REQUIRES_SHARED(mutex_);
 
