@@ -69,8 +69,10 @@ Result<> write_login(const client::SessionOptions& login) {
   writer.end_object();
   VCP_TRY_ASSIGN(std::filesystem::path file, login_file());
   if (!file.has_parent_path()) file = "." / file;
-  VCP_TRY(make_directory(file.parent_path()));
-  return replace_file(file, text + '\n');
+  Result<> written = make_directory(file.parent_path());
+  if (written) written = replace_file(file, text + '\n');
+  if (!written) written.error().message += "; VCP_LOGIN_FILE can name another file";
+  return written;
 }
 
 }  // namespace vcp::cli
