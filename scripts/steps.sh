@@ -413,14 +413,18 @@ step_clusters() {
   done
 }
 
+# sanitized_api PRESET
+sanitized_api() {
+  build "$1" vcpd vcp vcp-node vcp-load examples log_sample
+  sanitized "$1" --label-regex api --label-exclude 'slow|durability|systemd|repeat'
+}
+
 step_asan-api() {
-  build fuzz
-  sanitized fuzz --label-regex api --label-exclude 'slow|durability|systemd|repeat'
+  sanitized_api fuzz
 }
 
 step_tsan-api() {
-  build tsan
-  sanitized tsan --label-regex api --label-exclude 'slow|durability|systemd|repeat'
+  sanitized_api tsan
 }
 
 step_pgo() {
