@@ -43,7 +43,8 @@ function(api_test name)
   if(VCP_SANITIZE OR arg_LABELS MATCHES "slow|systemd|repeat")
     set(timeout 3600)
   endif()
-  set_tests_properties(api.${name} PROPERTIES TIMEOUT ${timeout} LABELS "api;${arg_LABELS}")
+  set_tests_properties(api.${name} PROPERTIES TIMEOUT ${timeout} LABELS "api;${arg_LABELS}"
+                                              ENVIRONMENT VCP_TEST_SANITIZED=${VCP_SANITIZED})
 endfunction()
 
 add_dependencies(quick_tests vcp vcp-node vcpd)

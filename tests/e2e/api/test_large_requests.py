@@ -100,8 +100,8 @@ def test_the_deepest_paths_take_little_memory(start_daemon: Any, start_node: Any
     info = tasks.completed(client, reading_all(3_000), files=deep_files(MAX_FILES), wait=300,
                            requirements=tasks.requirements(max_execution_time_sec=300))
     assert output_of(info) == b"2999."
-    assert daemon.peak_mb() - before[0] < 600
-    assert node.peak_mb() - before[1] < 400
+    daemon.assert_peak_below(before[0] + 600)
+    node.assert_peak_below(before[1] + 400)
 
 
 def test_deep_state_and_deep_results_take_little_memory(start_daemon: Any, start_node: Any) -> None:
@@ -116,7 +116,7 @@ def test_deep_state_and_deep_results_take_little_memory(start_daemon: Any, start
     info = tasks.failed(client, nesting(4_000, 1_000), "output_too_large", wait=300,
                         limits={"files_bytes": 1})
     assert "more than 1024 bytes" in info["failure"]["detail"]
-    assert node.peak_mb() - before < 400
+    node.assert_peak_below(before + 400)
 
 
 def first_clash(paths: list[str]) -> tuple[int, str] | None:
@@ -211,7 +211,7 @@ def test_only_the_next_tasks_hold_the_list_of_a_borrowed_folder(start_daemon: An
     # Tasks that no node can run do not hold up others.
     node.submit(client, files=files)
     assert len(node.lease_one(wait=60)["files"]) == 2_000
-    assert daemon.peak_mb() - before < 800
+    daemon.assert_peak_below(before + 800)
 
 
 def test_tasks_that_wait_for_a_borrowed_folder_all_get_it(start_daemon: Any) -> None:

@@ -258,7 +258,7 @@ def test_a_large_file_is_not_loaded_into_memory(
     before = daemon.peak_mb()
     vcp("tasks", "files", task_id, "--partial", "--out", tmp_path / "out")
     assert (tmp_path / "out/sub/series").stat().st_size == len(LINES) + (128 << 20)
-    assert daemon.peak_mb() - before < 48
+    daemon.assert_peak_below(before + 48)
 
 
 @pytest.mark.parametrize(("route", "code", "words"), [

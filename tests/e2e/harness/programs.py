@@ -13,7 +13,7 @@ from pathlib import Path
 from .expect import ok
 from .machines import usage
 from .rest import Client, Raw
-from .wait import eventually
+from .wait import SANITIZED, SLOWDOWN, eventually
 
 LISTENING = re.compile(rb"^listening on https?://(\S+):(\d+)\s*$", re.MULTILINE)
 
@@ -48,7 +48,7 @@ class Programs:
         """Runs a program to its end; the completed process has `stdout` and `stderr` as bytes."""
         return subprocess.run([self.path(name), *map(str, args)], env=self.environment(env),
                               input=stdin if stdin is not None else b"", capture_output=True,
-                              timeout=timeout, cwd=cwd, check=False)
+                              timeout=SLOWDOWN * timeout, cwd=cwd, check=False)
 
     def load(self, url, scenario, *args, timeout=600):
         """Runs a scenario of vcp-load, which must succeed; returns the `requests` of its report."""
@@ -129,6 +129,11 @@ class Process:
         """Returns the peak resident memory of the process."""
         return usage.peak_mb(self.process.pid)
 
+    def assert_peak_below(self, limit_mb):
+        """Checks the peak memory, unless a sanitizer's own use of memory would hide it."""
+        peak_mb = self.peak_mb()
+        assert peak_mb < limit_mb or SANITIZED, f"{peak_mb} MiB, of {limit_mb}"
+
     def cpu_seconds(self, with_children=False):
         return usage.process_seconds(self.process.pid, with_children)
 
@@ -138,11 +143,11 @@ class Process:
     def signal(self, number):
         self.process.send_signal(number)
 
-    def wait(self, timeout=20):
+    def wait(self, timeout=SLOWDOWN * 20):
         """The exit code; raises subprocess.TimeoutExpired."""
         return self.process.wait(timeout)
 
-    def terminate(self, timeout=20):
+    def terminate(self, timeout=SLOWDOWN * 20):
         """SIGTERM, and the exit code."""
         self.signal(signal.SIGTERM)
         return self.wait(timeout)

@@ -7,6 +7,7 @@ import json as jsonlib
 import socket
 
 from .document import Document
+from .wait import SLOWDOWN
 
 API = "/api/v1"
 _UNSET = object()
@@ -61,7 +62,7 @@ class Client:
         """The same server with another token, or with None."""
         return Client(self.host, self.port, token, self.tls)
 
-    def request(self, method, path, json=_UNSET, body=None, headers=None, timeout=30.0):
+    def request(self, method, path, json=_UNSET, body=None, headers=None, timeout=SLOWDOWN * 30):
         """Sends one request and reads the whole answer. Raises OSError and HTTPException."""
         fields = {}
         if self.token is not None:

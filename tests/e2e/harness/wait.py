@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Waiting for a condition, with a deadline and without a guess about how long it takes."""
 
+import os
 import time
+
+SANITIZED = os.environ.get("VCP_TEST_SANITIZED") == "1"  # ctest sets it.
+SLOWDOWN = 5 if SANITIZED else 1  # Multiplies the limits that only end a test that hangs.
 
 
 class Deadline(AssertionError):
@@ -13,6 +17,7 @@ def eventually(condition, what, timeout=15.0, interval=0.02):
 
     Raises Deadline, which names `what` was awaited and the last value, after `timeout` seconds.
     """
+    timeout *= SLOWDOWN
     end = time.monotonic() + timeout
     while True:
         value = condition()

@@ -61,7 +61,7 @@ def test_output_is_bounded_by_the_memory_that_the_node_gives(agent, coordinator,
     coordinator.give(coordinator.lease(coordinator.serve(binary(modules.flooding())),
                                        limits=limits))
     assert coordinator.result()["status"] == "handed_back"
-    assert agent.peak_mb() < 4 * MEMORY_MB
+    agent.assert_peak_below(4 * MEMORY_MB)
 
 
 @pytest.mark.usefixtures("works")

@@ -124,7 +124,7 @@ def test_a_node_continues_from_its_own_state_and_another_from_a_download(start: 
     other.daemon.serve(first["bytes"])
     assert state_of(other.run(3 * INTERVAL, state_of(first))) == state_of(second)
     for node in (keeper, other):
-        assert node.peak_mb() - idle_mib < 48, "a state is not held in memory"
+        node.assert_peak_below(idle_mib + 48)  # A state is not held in memory.
     assert len(list((other.data_dir / "content").iterdir())) == 1  # the module
 
 
