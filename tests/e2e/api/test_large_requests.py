@@ -23,11 +23,14 @@ from harness import modules, tasks
 from harness.expect import ok, output_of, problem
 from harness.models import job_body
 from harness.node import FakeNode
+from harness.programs import HEARTBEAT_INTERVAL, LEASE_TTL
 
 Vcp = Callable[..., CompletedProcess[bytes]]
 
 MAX_FILES = 10_000
 DEEP = "a/" * 508
+# A fake node sends no heartbeats, and long lists can keep a slow machine busy for minutes.
+PATIENT = {HEARTBEAT_INTERVAL: "600000", LEASE_TTL: "3600000"}
 
 
 def deep_files(count: int, top: str = "") -> list[dict[str, str]]:
@@ -152,7 +155,7 @@ def test_every_clash_of_paths_is_found(client: Any) -> None:
 
 
 def test_a_task_that_lends_thousands_of_files_is_read_once(start_daemon: Any) -> None:
-    daemon = start_daemon()
+    daemon = start_daemon(env=PATIENT)
     client = daemon.submitter()
     node = FakeNode(daemon, "lender", features=["files", "output_files"])
     paths = [f"{i:04}" + "x" * 250 for i in range(MAX_FILES // 2)]
@@ -181,7 +184,7 @@ def leave_files(node: FakeNode, lease: dict[str, Any], paths: list[str], **chang
 
 
 def test_a_response_with_leases_is_bounded_by_bytes(start_daemon: Any) -> None:
-    daemon = start_daemon()
+    daemon = start_daemon(env=PATIENT)
     client = daemon.submitter()
     node = FakeNode(daemon, "n", features=["files"], slots=8)
     files = [{"path": path, "text": ""} for path in long_paths(8_000)]
@@ -200,7 +203,7 @@ def lend_long_paths(node: FakeNode, client: Any) -> str:
 
 
 def test_only_the_next_tasks_hold_the_list_of_a_borrowed_folder(start_daemon: Any) -> None:
-    daemon = start_daemon()
+    daemon = start_daemon(env=PATIENT)
     client = daemon.submitter()
     node = FakeNode(daemon, "n", features=["files", "output_files"])
     files = [{"path": "in", "from": lend_long_paths(node, client)}]
@@ -215,7 +218,7 @@ def test_only_the_next_tasks_hold_the_list_of_a_borrowed_folder(start_daemon: An
 
 
 def test_tasks_that_wait_for_a_borrowed_folder_all_get_it(start_daemon: Any) -> None:
-    daemon = start_daemon()
+    daemon = start_daemon(env=PATIENT)
     client = daemon.submitter()
     node = FakeNode(daemon, "n", features=["files", "output_files"], slots=64)
     body = tasks.body(tasks.upload(client, modules.echo()), requirements=node.requirements(),
@@ -234,7 +237,7 @@ def test_tasks_that_wait_for_a_borrowed_folder_all_get_it(start_daemon: Any) -> 
 
 
 def test_a_set_that_is_retried_never_lends_a_part_of_its_files(start_daemon: Any) -> None:
-    daemon = start_daemon()
+    daemon = start_daemon(env=PATIENT)
     client = daemon.submitter()
     lender = FakeNode(daemon, "lender", features=["files", "output_files"])
     node = FakeNode(daemon, "n", features=["files"])
