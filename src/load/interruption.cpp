@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <cerrno>
 #include <csignal>
 #include <initializer_list>
 #include <string_view>
@@ -21,10 +22,12 @@ void handle_signals_with(void (*handler)(int)) {
 }
 
 void note_signal(int signal) {
+  const int interrupted_errno = errno;
   noted_signal = signal;
   handle_signals_with(SIG_DFL);
   constexpr std::string_view kNotice = "vcp-load: stopping; interrupt again to end at once\n";
   (void)!::write(STDERR_FILENO, kNotice.data(), kNotice.size());
+  errno = interrupted_errno;
 }
 
 }  // namespace

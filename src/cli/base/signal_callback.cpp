@@ -3,6 +3,8 @@
 
 #include <unistd.h>
 
+#include <atomic>
+#include <cerrno>
 #include <csignal>
 #include <utility>
 
@@ -17,17 +19,20 @@ constexpr std::array kSignals{SIGINT, SIGTERM, SIGHUP};
 /// How long a SignalHold may put off the timeout.
 constexpr unsigned kSecondsToUndo = 5;
 
-// The state of SignalHold. It is global because a signal handler can only reach globals.
-volatile std::sig_atomic_t is_holding = 0;
-volatile std::sig_atomic_t held_signal = 0;
+// The state of SignalHold. It is global because a signal handler can only reach globals, and
+// atomic because the handler may run on any thread.
+std::atomic<bool> is_holding = false;
+std::atomic<int> held_signal = 0;
 std::string_view hold_notice;
 
 void hold(int signal) {
+  const int interrupted_errno = errno;
   held_signal = signal;
   for (const int each : kSignals) {
     if (std::signal(each, SIG_DFL) == SIG_IGN) std::signal(each, SIG_IGN);
   }
   (void)!::write(STDERR_FILENO, hold_notice.data(), hold_notice.size());
+  errno = interrupted_errno;
 }
 
 }  // namespace
@@ -59,7 +64,7 @@ void SignalCallback::run_all() {
 }
 
 void SignalCallback::handle_timeout(int signal) {
-  if (is_holding != 0 && held_signal == 0) {
+  if (is_holding && held_signal == 0) {
     hold(signal);
     ::alarm(kSecondsToUndo);
     return;
@@ -71,15 +76,17 @@ void SignalCallback::handle_timeout(int signal) {
 }
 
 void SignalCallback::handle(int signal) {
+  const int interrupted_errno = errno;
   run_all();
   std::signal(signal, SIG_DFL);
   std::raise(signal);
+  errno = interrupted_errno;
 }
 
 SignalHold::SignalHold(std::string_view notice) {
   held_signal = 0;
   hold_notice = notice;
-  is_holding = 1;
+  is_holding = true;
   for (std::size_t i = 0; i < kSignals.size(); ++i) {
     before_[i] = std::signal(kSignals[i], hold);
     if (before_[i] == SIG_IGN) std::signal(kSignals[i], SIG_IGN);
@@ -87,7 +94,7 @@ SignalHold::SignalHold(std::string_view notice) {
 }
 
 SignalHold::~SignalHold() {
-  is_holding = 0;
+  is_holding = false;
   for (std::size_t i = 0; i < kSignals.size(); ++i) std::signal(kSignals[i], before_[i]);
   if (held_signal != 0) std::raise(held_signal);
 }
