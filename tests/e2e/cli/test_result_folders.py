@@ -18,6 +18,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import ok
 from harness.programs import Daemon
+from harness.wait import SANITIZED
 
 Vcp = Callable[..., CompletedProcess[bytes]]
 Write = Callable[..., str]
@@ -202,7 +203,9 @@ def test_ctrl_c_leaves_no_empty_folders(server: Daemon, tmp_path: Path, out: Pat
     )  # fmt: skip
     assert ran.returncode == -signal.SIGINT
     assert re.search(r'mkdirat\(\d+, "2"', (tmp_path / "calls").read_text())
-    assert set(os.listdir(out)) == {RECORD, "1"}
+    # ThreadSanitizer holds the signal back until the first result is in place.
+    placed = {"0"} if SANITIZED and (out / "0/x").exists() else set()
+    assert set(os.listdir(out)) == {RECORD, "1"} | placed
 
 
 def test_a_failed_run_removes_nothing(write: Write, here: Write, out: Path, tmp_path: Path) -> None:
