@@ -44,7 +44,7 @@ function(api_test name)
     set(timeout 3600)
   endif()
   set_tests_properties(api.${name} PROPERTIES TIMEOUT ${timeout} LABELS "api;${arg_LABELS}"
-                                              ENVIRONMENT VCP_TEST_SANITIZED=${VCP_SANITIZED})
+                                              ENVIRONMENT "VCP_TEST_SANITIZERS=${VCP_SANITIZE}")
 endfunction()
 
 add_dependencies(quick_tests vcp vcp-node vcpd)

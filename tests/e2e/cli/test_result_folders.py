@@ -18,7 +18,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import ok
 from harness.programs import Daemon
-from harness.wait import SANITIZED
+from harness.wait import LATE_SIGNALS
 
 Vcp = Callable[..., CompletedProcess[bytes]]
 Write = Callable[..., str]
@@ -204,7 +204,7 @@ def test_ctrl_c_leaves_no_empty_folders(server: Daemon, tmp_path: Path, out: Pat
     assert ran.returncode == -signal.SIGINT
     assert re.search(r'mkdirat\(\d+, "2"', (tmp_path / "calls").read_text())
     # ThreadSanitizer holds the signal back until the first result is in place.
-    placed = {"0"} if SANITIZED and (out / "0/x").exists() else set()
+    placed = {"0"} if LATE_SIGNALS and (out / "0/x").exists() else set()
     assert set(os.listdir(out)) == {RECORD, "1"} | placed
 
 

@@ -13,7 +13,7 @@ from harness import modules
 from harness.programs import Process
 from harness.stretches.travellers import THROWING, build_busy_files
 from harness.tools.pauses import LocalRun
-from harness.wait import SANITIZED, eventually
+from harness.wait import LATE_SIGNALS, eventually
 
 SPIN = """
     (loop $spin
@@ -48,7 +48,7 @@ class Saver:
     def start_endless(self, *flags: Any) -> None:
         """Starts an endless program, and waits until it handles signals."""
         # ThreadSanitizer holds a signal back until its thread leaves the program's machine code.
-        call = modules.write(1, 0, 0) if SANITIZED else ""
+        call = modules.write(1, 0, 0) if LATE_SIGNALS else ""
         self.module.write_text(modules.printing("open", 2, f"(loop $again {call} (br $again))"))
         self.background.launch(["run", self.module, *flags])
         assert self.background.process

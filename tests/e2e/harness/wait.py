@@ -4,7 +4,9 @@
 import os
 import time
 
-SANITIZED = os.environ.get("VCP_TEST_SANITIZED") == "1"  # ctest sets it.
+SANITIZERS = os.environ.get("VCP_TEST_SANITIZERS", "")  # ctest sets it, as for -fsanitize=.
+SANITIZED = SANITIZERS != ""
+LATE_SIGNALS = "thread" in SANITIZERS  # ThreadSanitizer delivers a signal at a point of its choice.
 SLOWDOWN = 5 if SANITIZED else 1  # Multiplies the limits that only end a test that hangs.
 
 
