@@ -159,6 +159,15 @@ def test_a_damaged_login_is_named(vcp: Vcp, server: Daemon, login_file: Path, te
     assert vcp("--server", server.url, "--token-file", server.token_file(), "tasks").returncode == 0
 
 
+def test_a_login_that_cannot_be_written_names_the_remedy(
+    vcp: Vcp, server: Daemon, token: str, login_file: Path
+) -> None:
+    login_file.parent.parent.mkdir()
+    login_file.parent.write_text("a file in place of the folder")
+    done = vcp("login", server.url, VCP_TOKEN=token)
+    assert done.returncode != 0 and b"VCP_LOGIN_FILE can name another file" in done.stderr
+
+
 def test_a_terminal_does_not_show_the_token(
     programs: Programs, server: Daemon, token: str, login_file: Path
 ) -> None:
