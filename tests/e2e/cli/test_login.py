@@ -88,6 +88,15 @@ def test_the_token_goes_to_no_other_server(vcp: Vcp, server: Daemon) -> None:
     assert find_connection(server.url.replace("https", "http")).token == ""
 
 
+@pytest.mark.usefixtures("login_file")
+@pytest.mark.parametrize("given", [None, "vcp_wrong"])
+def test_python_says_how_to_give_a_missing_token(server: Daemon, given: str | None) -> None:
+    mesh = ambient_vcp.Mesh(server.url, given, ca_file=str(server.ca_file))
+    with mesh, pytest.raises(ambient_vcp.ApiError) as refusal:
+        mesh.request("GET", "/whoami")
+    assert ("set VCP_TOKEN" in str(refusal.value)) == (given is None)
+
+
 @pytest.mark.usefixtures("logged_in")
 def test_a_given_token_takes_precedence(vcp: Vcp, server: Daemon) -> None:
     for_administrators = ("tokens", "create", "--role", "admin")

@@ -39,6 +39,7 @@ UPLOAD = re.compile(r"/(blobs|modules|fl/jobs/[^/]+/rounds/[^/]+/updates)")
 LONG_BODY_BYTES = 1 << 20  # The server may refuse such a body before it has been sent in full.
 BROKEN = (httpx.WriteError, httpx.ReadError, httpx.RemoteProtocolError, ssl.SSLError)
 TOO_LARGE = "a proxy in front of the coordinator refuses requests of this size"
+NO_TOKEN = "; pass token=, set VCP_TOKEN or VCP_TOKEN_FILE, or run vcp login for this server"
 
 
 @dataclass
@@ -199,6 +200,8 @@ class Api:
             leads = answer.status_code == 429 and problem["error"] != "unknown"
             return _Failure(problem["detail"], _retry_after(answer), leads)
         self._met = True
+        if problem["error"] == "unauthenticated" and "Authorization" not in answer.request.headers:
+            problem["detail"] += NO_TOKEN
         refusal = ApiError(problem)
         if refusal.cause == "request_in_progress":  # It is still handling the previous attempt.
             return _Failure(problem["detail"], leads=True)
