@@ -81,10 +81,14 @@ bool may_be_merged(std::string_view binary, std::size_t load, std::size_t user) 
 bool is_same_access(std::string_view binary, const std::string& expected,
                     const std::string& actual) {
   const std::size_t number = expected.rfind(' ') + 1;
-  return expected.starts_with("memory access out of bounds in function") &&
-         actual.starts_with(expected.substr(0, number)) &&
-         may_be_merged(binary, std::stoul(expected.substr(number)),
-                       std::stoul(actual.substr(number)));
+  if (!expected.starts_with("memory access out of bounds in function") ||
+      !actual.starts_with(expected.substr(0, number))) {
+    return false;
+  }
+  // Cranelift compiles the oracle's code too, so either side may have merged the load.
+  const auto [load, user] =
+      std::minmax({std::stoul(expected.substr(number)), std::stoul(actual.substr(number))});
+  return may_be_merged(binary, load, user);
 }
 
 bool is_same_outcome(std::string_view binary, const Outcome& expected, const Outcome& actual) {
