@@ -2,6 +2,7 @@
 // Compares the sandbox with the oracle on programs that bring a large runtime with them.
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdlib>
 
 #include "oracle/commands.hpp"
@@ -10,12 +11,17 @@
 namespace vcp::wasm {
 namespace {
 
+void expect_agreement(const char* module, Invocation invocation) {
+  // Hundreds of pauses need many second copies, which a slow machine takes minutes to compile.
+  invocation.limits.time = std::chrono::minutes(30);
+  expect_same_command(module, invocation);
+  EXPECT_TRUE(PausedCommand(read_test_file(module), invocation).is_unchanged_by_pauses());
+}
+
 TEST(Runtimes, GoAgreesWithTheOracle) {
   const char* module = std::getenv("VCP_GO_PRIMES");
   ASSERT_NE(module, nullptr) << "VCP_GO_PRIMES names no build of the Go example";
-  const Invocation invocation{.input = R"({"from": 1000000, "to": 1000500})"};
-  expect_same_command(module, invocation);
-  EXPECT_TRUE(PausedCommand(read_test_file(module), invocation).is_unchanged_by_pauses());
+  expect_agreement(module, {.input = R"({"from": 1000000, "to": 1000500})"});
 }
 
 TEST(Runtimes, CPythonAgreesWithTheOracle) {
@@ -35,9 +41,7 @@ print(depth(0))
 )";
   const char* module = std::getenv("VCP_PYTHON_WASM");
   ASSERT_NE(module, nullptr) << "VCP_PYTHON_WASM names no build of the interpreter";
-  const Invocation invocation{.argv = {"-c", kScript}};
-  expect_same_command(module, invocation);
-  EXPECT_TRUE(PausedCommand(read_test_file(module), invocation).is_unchanged_by_pauses());
+  expect_agreement(module, {.argv = {"-c", kScript}});
 }
 
 }  // namespace
