@@ -2,6 +2,7 @@
 """Draws, audits and probation with the real coordinator, and faults that must not fail a task."""
 
 import json
+import signal
 import threading
 import time
 from collections.abc import Callable
@@ -156,11 +157,19 @@ def test_the_referee_gets_longer_than_the_time_limit(start_daemon: StartDaemon) 
     slow = modules.echo("""
     (loop $again
       (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
-      (br_if $again (i32.ne (i32.load (i32.const 0)) (i32.const 2000000000))))""")
+      (br_if $again (i32.ne (i32.load (i32.const 0)) (i32.const 400000000))))""")
     requirements = tasks.requirements(max_execution_time_sec=1)
     task = submit(client, slow, requirements=requirements, limits={"gas": 10**12})
     answer(node_of(daemon, "ann"), b"lie")
+    before = daemon.cpu_seconds()
     answer(node_of(daemon, "ben"), TRUTH)
+
+    # A loop that takes a fast machine over a second can exceed even the referee's limit on a slow
+    # one. So the loop is short, and the second passes while the coordinator is stopped.
+    eventually(lambda: daemon.cpu_seconds() > before + 0.04, "the referee's run")
+    daemon.signal(signal.SIGSTOP)
+    time.sleep(1.5)
+    daemon.signal(signal.SIGCONT)
 
     assert output_of(ended(client, task)) == TRUTH
 
