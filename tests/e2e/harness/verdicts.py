@@ -72,7 +72,7 @@ class Verdicts:
 
     def pytest_runtest_logreport(self, report):
         if report.outcome == "rerun":
-            self.retried.append(report.nodeid)
+            self.retried.append(report)
         elif report.failed:
             record_finding(report)
 
@@ -87,8 +87,9 @@ class Verdicts:
     def pytest_terminal_summary(self, terminalreporter):
         for skip in self.skipped:
             terminalreporter.write_line(f"Skipped: {skip}")
-        for test in self.retried:
-            terminalreporter.write_line(f"Retried: {test}")
+        for report in self.retried:
+            terminalreporter.write_line(f"Retried: {report.nodeid}")
+            terminalreporter.write_line(report.longreprtext)
 
 
 def record_finding(report):

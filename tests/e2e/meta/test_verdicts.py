@@ -88,6 +88,8 @@ def test_only_a_clock_test_is_retried_and_only_once(run, findings, marker, failu
     result = run(FAILS_AT_FIRST.format(marker=marker, failures=failures))
     assert result.ret == (0 if passes else 1)
     assert result.outlines.count("Retried: test_inner.py::test_it") == retries
+    if retries:
+        result.stdout.fnmatch_lines(["Retried: *", "E *"])
     assert len(texts_in(findings)) == (0 if passes else 1)
 
 
