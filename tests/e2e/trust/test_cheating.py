@@ -150,28 +150,34 @@ def test_vcp_submit_takes_the_settings_of_a_quorum(vcp: Any, wat: Any) -> None:
     assert settings.items() <= task["verification"].items()
 
 
-@pytest.mark.clock
-def test_the_referee_gets_longer_than_the_time_limit(start_daemon: StartDaemon) -> None:
-    daemon = start_daemon()
+def stop_the_referee(daemon: Daemon, iterations: int) -> bool:
+    """Stops it for longer than the task's time limit, and says whether it was running the task."""
     client = daemon.submitter()
-    slow = modules.echo("""
+    slow = modules.echo(f"""
     (loop $again
       (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
-      (br_if $again (i32.ne (i32.load (i32.const 0)) (i32.const 400000000))))""")
+      (br_if $again (i32.ne (i32.load (i32.const 0)) (i32.const {iterations}))))""")
     requirements = tasks.requirements(max_execution_time_sec=1)
     task = submit(client, slow, requirements=requirements, limits={"gas": 10**12})
     answer(node_of(daemon, "ann"), b"lie")
     before = daemon.cpu_seconds()
     answer(node_of(daemon, "ben"), TRUTH)
 
-    # A loop that takes a fast machine over a second can exceed even the referee's limit on a slow
-    # one. So the loop is short, and the second passes while the coordinator is stopped.
     eventually(lambda: daemon.cpu_seconds() > before + 0.04, "the referee's run")
     daemon.signal(signal.SIGSTOP)
     time.sleep(1.5)
+    at_stop = daemon.cpu_seconds()
     daemon.signal(signal.SIGCONT)
 
     assert output_of(ended(client, task)) == TRUTH
+    return daemon.cpu_seconds() > at_stop + 0.04
+
+
+@pytest.mark.clock
+def test_the_referee_gets_longer_than_the_time_limit(start_daemon: StartDaemon) -> None:
+    # A slow machine could exceed even the referee's limit with the long loop, and a fast one could
+    # finish the short loop before it is stopped.
+    assert any(stop_the_referee(start_daemon(), 4 * 10**power) for power in (8, 9))
 
 
 def test_a_claimed_timeout_does_not_fail_a_task_without_retries(start_daemon: StartDaemon) -> None:

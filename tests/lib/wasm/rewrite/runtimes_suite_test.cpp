@@ -12,7 +12,7 @@ namespace vcp::wasm {
 namespace {
 
 void expect_agreement(const char* module, Invocation invocation) {
-  // Hundreds of pauses need many second copies, which a slow machine takes minutes to compile.
+  // With hundreds of pauses, a run on a busy machine can exceed the default limit.
   invocation.limits.time = std::chrono::minutes(30);
   expect_same_command(module, invocation);
   EXPECT_TRUE(PausedCommand(read_test_file(module), invocation).is_unchanged_by_pauses());
