@@ -76,14 +76,15 @@ class Reader:
         """Stands in for `pip install ./clients/python` on pages that only mention it."""
         self.env["PYTHONPATH"] = str(self.checkout / "clients/python/src")
 
-    def follow(self, page, after_block=None):
+    def follow(self, page, after_block=None, **shell_options):
         """Runs a page. `after_block` does for each block what the page says only in words.
 
         The Python blocks run as one script, after the shell blocks that install what it needs.
         """
         blocks = pages.blocks(page)
         python = [block for block in blocks if block.language == "python" and not block.marker]
-        with Shell(cwd=self.checkout, env=self.env, replacements=self.replacements) as shell:
+        with Shell(cwd=self.checkout, env=self.env, replacements=self.replacements,
+                   **shell_options) as shell:
             for block in blocks:
                 if block not in python:
                     shell.run_block(block)
