@@ -133,7 +133,7 @@ def main():
     command = [options.bin_dir / "vcp", "run", interpreter, "--input", "-", "--dev-null",
                "--file", f"tools={install_tools(suite.version)}",
                "--file", f"site/{package}={sources}", "--scratch-mb", "1024", "--memory-mb", "4000",
-               "--", "-c", (HERE / "package_suite_guest.py").read_text(),
+               "--partial", "--", "-c", (HERE / "package_suite_guest.py").read_text(),
                package, *map(str, options.part)]
     total = Counter()
     files = selected_files(sources, options.patterns or suite.patterns)
