@@ -305,7 +305,8 @@ def pipeline_of(steps):
     (forged("numpy.log"), "on its own"),
     (forged("scipy.optimize.OptimizeResult", members={"__array_interface__": {}, "x": 1}),
      "underscore"),
-    ({"__instances__": ["any", None, {"__array_interface__": {}, "x": 1}]}, "poses as an array"),
+    ({"__instances__": ["other", None, {}]}, "have the class other"),
+    ({"__instances__": ["sent", None, {"__array_interface__": {}, "x": 1}]}, "poses as an array"),
     ({"__shared__": [[[pipeline_of({"__same__": 0})]], {"__same__": 0}]}, "cycle"),
     ({"__shared__": [[[], *([{"__same__": n}] * 2 for n in range(40))],
                      pipeline_of({"__same__": 40})]}, "share too much"),
@@ -313,7 +314,7 @@ def pipeline_of(steps):
 ])
 def test_forged_documents_are_refused(document, message):
     with pytest.raises(ValueError, match=message):
-        decode_result(json.dumps(document).encode(), {catalog.TAG: True})
+        decode_result(json.dumps(document).encode(), {catalog.TAG: True, "sent": Bunch})
 
 
 def test_other_calls_neither_carry_the_rider_nor_accept_its_objects():
