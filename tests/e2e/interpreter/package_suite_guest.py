@@ -46,15 +46,21 @@ def tell(name, outcome, message=""):
     os.write(1, f"\ntest {json.dumps([name, outcome, message])}\n".encode())
 
 
+def obstacle(item):
+    """Returns why a test must count as failed without being run, or None."""
+    if "capfd" in item.fixturenames:  # Once capfd has failed, pytest fails all later tests too.
+        return "capfd needs os.dup2"
+    if item.name == "test_choose_conv_method[numpy]":  # It would run until the time limit.
+        return "measuring needs a running clock"
+    return None
+
+
 class Reporter:
     def pytest_collection_modifyitems(self, items):
         items[:] = [item for item in items if zlib.crc32(item.nodeid.encode()) % PARTS == PART - 1]
-        # Once capfd has failed, pytest fails all later tests too.
-        unable = {item.nodeid for item in items if "capfd" in item.fixturenames}
-        for name in unable:
-            tell(name, "failed", "capfd needs os.dup2")
-        left_out = DONE | unable
-        items[:] = [item for item in items if item.nodeid not in left_out]
+        for item in filter(obstacle, items):
+            tell(item.nodeid, "failed", obstacle(item))
+        items[:] = [item for item in items if item.nodeid not in DONE and not obstacle(item)]
 
     def pytest_runtest_logstart(self, nodeid):
         tell(nodeid, "started")
