@@ -109,6 +109,8 @@ step_quick() {
 
 step_api() {
   build release
+  # On a slow machine, a test that had to build the interpreter would exceed its time limit.
+  from_interpreters python_interpreter >/dev/null
   run_ctest release --label-exclude 'quick|slow|systemd|repeat'
 }
 

@@ -17,7 +17,9 @@ class Desk:
 
     def run(self, *arguments: object, status: int = 0) -> tuple[str, str]:
         """Runs vcp, checks its exit status, and returns both of its streams."""
-        done = self.daemon.programs.run("vcp", *self._connection(), *arguments, cwd=self.folder)
+        # Some commands wait for thousands of runs, which takes minutes on a busy machine.
+        done = self.daemon.programs.run("vcp", *self._connection(), *arguments, cwd=self.folder,
+                                        timeout=300)
         assert done.returncode == status, done.stderr.decode()
         return done.stdout.decode(), done.stderr.decode()
 
