@@ -14,11 +14,13 @@ elseif(VCP_PGO STREQUAL "use")
   # A request runs through hundreds of small functions, most of which shrink once they are inlined
   # with their constants. GCC's usual limits allow only half of the gain.
   list(APPEND _pgo --param=max-inline-insns-auto=250 --param=max-inline-insns-single=400
-       --param=inline-unit-growth=100 --param=large-function-insns=20000
-       --param=large-stack-frame=4096)
+       --param=inline-unit-growth=100)
 else()
   message(FATAL_ERROR "VCP_PGO must be generate, use or empty, not ${VCP_PGO}")
 endif()
+# These two limits also apply to the inlining that GCC does before it places its counters. If they
+# differed between the passes, the profile would not fit the largest functions.
+list(APPEND _pgo --param=large-function-insns=20000 --param=large-stack-frame=4096)
 # False warnings depend on what was inlined, and so on the profile.
 list(APPEND _pgo -O3 -Wno-stringop-overflow -Wno-stringop-overread)
 
