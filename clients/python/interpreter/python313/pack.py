@@ -1,19 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Packs the bytecode of modules, and the data files of packages, into OUT/frozen.bin for startup.h.
 
-    python3.13 pack.py CACHE OUT STANDARD_LIBRARY TZDATA_WHEEL [FOLDER...]
+    python3.13 pack.py OUT STANDARD_LIBRARY TZDATA_WHEEL [FOLDER...]
 
-The modules of later folders replace those of earlier ones. A folder is compiled again only if it
-has changed since it was stored in CACHE.
+The modules of later folders replace those of earlier ones. Nothing is cached, because a module's
+bytes can depend on the strings that Python interned while it compiled the modules before it.
 """
 
 import marshal
-import os
 import struct
 import sys
-from collections.abc import Callable, Iterator
-from functools import partial
-from importlib.util import source_hash
+from collections.abc import Iterator
 from pathlib import Path
 
 import freeze
@@ -51,27 +48,10 @@ def folder_entries(folder: Path) -> Iterator[Entry]:
         yield name, is_package, marshal.dumps(code)
 
 
-def cached(
-    cache: Path, folder: Path, inputs: list[Path], make: Callable[[], Iterator[Entry]]
-) -> list[Entry]:
-    """Returns a folder's entries, and makes them only if the inputs or scripts have changed."""
-    inputs = [*inputs, Path(__file__), Path(freeze.__file__)]
-    version = source_hash(b"".join(bytes(one) + source_hash(one.read_bytes()) for one in inputs))
-    file = cache / source_hash(bytes(folder)).hex()
-    if not (file.exists() and file.read_bytes().startswith(version)):
-        part = file.with_suffix(f".{os.getpid()}")  # Another build may be reading the file.
-        part.write_bytes(version + marshal.dumps(list(make())))
-        part.replace(file)
-    entries: list[Entry] = marshal.loads(file.read_bytes()[len(version) :])
-    return entries
-
-
-def main(cache: Path, out: Path, library: Path, tzdata: Path, *folders: Path) -> None:
-    cache.mkdir(exist_ok=True)
-    # The standard library is pinned, so it need not be read.
-    entries = cached(cache, library, [tzdata], partial(standard_entries, library, tzdata))
+def main(out: Path, library: Path, tzdata: Path, *folders: Path) -> None:
+    entries = [*standard_entries(library, tzdata)]
     for folder in folders:
-        entries += cached(cache, folder, [*wanted_files(folder)], partial(folder_entries, folder))
+        entries += folder_entries(folder)
     records = {
         name: name.encode() + struct.pack("<x?I", is_package, len(value)) + value
         for name, is_package, value in entries

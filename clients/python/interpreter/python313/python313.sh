@@ -32,7 +32,7 @@ configure_for_target() {
 
 # pack OUT FOLDER...: writes OUT/frozen.bin, with the standard library and the folders' modules.
 pack() {
-  PYTHONPATH=$here "$native" -B "$here/python313/pack.py" bytecode "$1" python/Lib tzdata-*.whl "${@:2}"
+  PYTHONPATH=$here "$native" -B "$here/python313/pack.py" "$1" python/Lib tzdata-*.whl "${@:2}"
 }
 
 # compile_cpython OBJECT FLAG...: compiles all of CPython into one object in $target.
