@@ -5,6 +5,7 @@ import datetime
 import os
 import re
 import signal
+import socket
 import subprocess
 
 import pytest
@@ -177,6 +178,14 @@ def test_a_second_daemon_on_the_directory_exits_1(start_daemon, make_daemon):
     assert second.wait() == 1
     assert str(first.data_dir) in second.log()
     status(first.admin.get("tasks"), 200)
+
+
+def test_the_harness_keeps_the_port_of_a_stopped_daemon(start_daemon):
+    daemon = start_daemon()
+    daemon.kill()
+    with socket.socket() as other, pytest.raises(OSError, match="in use"):
+        other.bind((daemon.host, daemon.port))
+    status(daemon.start().anonymous.get("/readyz"), 200)
 
 
 def test_a_taken_address_exits_1(start_daemon, programs, tmp_path):

@@ -5,9 +5,11 @@ import json
 import os
 import re
 import signal
+import socket
 import ssl
 import subprocess
 import tempfile
+import weakref
 from pathlib import Path
 
 from .expect import ok
@@ -186,6 +188,8 @@ class Daemon(Process):
 
     def start(self, timeout=30):
         """Starts, waits for the listening line, and keeps the port for later starts."""
+        if (self.host, self.port) == ("127.0.0.1", 0):
+            self._reserve_port()
         self.launch_only()
         found = eventually(self._listening, "vcpd listening", timeout)
         self.port = int(found.group(2))
@@ -266,6 +270,17 @@ class Daemon(Process):
         """Programs.load on this server, as its administrator."""
         return self.programs.load(self.url, scenario, "--token-file", self.token_file(), *args,
                                   **options)
+
+    def _reserve_port(self) -> None:
+        """Chooses a port that the kernel gives to no other test, even while vcpd is stopped.
+
+        The socket does not listen, so vcpd can bind the port too.
+        """
+        reserved = socket.socket()
+        weakref.finalize(self, reserved.close)
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind((self.host, 0))
+        self.port = reserved.getsockname()[1]
 
     def _listening(self):
         if self.process.poll() is not None:

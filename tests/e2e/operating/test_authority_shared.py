@@ -42,6 +42,7 @@ def test_a_standby_needs_the_key_and_then_takes_over(pair: tuple[Daemon, Daemon]
     assert "authority.key is missing. Copy authority.key from" in refusal_to_start(standby)
     shutil.copy(leader.data_dir / "authority.key", standby.data_dir)
     standby.ca_file = leader.ca_file  # One certificate fits both.
+    standby.host = "localhost"  # vcpd then chooses the port itself, and must keep it as the leader.
     assert standby.start().anonymous.get("/healthz").status == 200
     chains = [served_chain(each) for each in pair]
     leader.terminate()
