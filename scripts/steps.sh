@@ -107,10 +107,14 @@ step_quick() {
   run_ctest release --label-regex quick
 }
 
+# On a slow machine, a test that had to build the interpreter would exceed its time limit.
+build_interpreter() {
+  from_interpreters python_interpreter >/dev/null
+}
+
 step_api() {
   build release
-  # On a slow machine, a test that had to build the interpreter would exceed its time limit.
-  from_interpreters python_interpreter >/dev/null
+  build_interpreter
   run_ctest release --label-exclude 'quick|slow|systemd|repeat'
 }
 
@@ -306,7 +310,7 @@ step_science() {
 step_scipy() {
   local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin") native
   build release vcpd vcp vcp-node
-  run_pytest "$python" "$tests"/test_{python313,scipy,sklearn}.py
+  run_pytest "$python" "$tests"/test_{python313,scipy,sklearn}.py "$tests/pins_suite.py"
   run_pytest "$python" "$root/tests/e2e/docs/scipy_guide_suite.py"
   native=$(from_interpreters native_science)
   OMP_NUM_THREADS=1 run_pytest "$native" "$root"/tests/e2e/science/*_suite.py
@@ -418,6 +422,7 @@ step_clusters() {
 # sanitized_api PRESET
 sanitized_api() {
   build "$1" vcpd vcp vcp-node vcp-load examples log_sample
+  build_interpreter
   sanitized "$1" --label-regex api --label-exclude 'slow|durability|systemd|repeat'
 }
 
@@ -432,5 +437,6 @@ step_tsan-api() {
 step_pgo() {
   "$root/scripts/build-pgo"
   build pgo log_sample
+  build_interpreter
   run_ctest pgo --label-regex api --label-exclude 'slow|systemd'
 }

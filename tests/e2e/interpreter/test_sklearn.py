@@ -6,7 +6,6 @@ This belongs to the step `scipy` of `scripts/test --long`, because the build tak
 
 import hashlib
 import json
-import platform
 import re
 from pathlib import Path
 
@@ -121,9 +120,3 @@ def test_another_joblib_than_the_interpreters_is_refused(mesh, tmp_path, monkeyp
     make_wheel(tmp_path, "joblib", "1.4")
     with pytest.raises(ambient_vcp.MeshError, match=r"contains joblib 1\.6\.0"):
         mesh.function(score_forest, packages="joblib==1.4")(1)
-
-
-def test_a_build_on_debian_12_has_the_pinned_hash(interpreter):
-    if platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm":
-        pytest.skip("other tools than those of Debian 12 build other bytes")
-    assert hashlib.sha256(interpreter.read_bytes()).hexdigest() == interpreters.SKLEARN.sha256
