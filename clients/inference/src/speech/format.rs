@@ -15,7 +15,8 @@ use symphonia::default::formats::{
 };
 
 use super::damage::has_impossible_mp4_offset;
-use super::mp4::{has_misread_flags, size_before_truncation};
+use super::matroska;
+use super::mp4::{self, has_misread_flags, size_before_truncation};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Format {
@@ -46,6 +47,20 @@ impl Format {
             [0xff, second, ..] if matches!(second & 0xe6, 0xe2 | 0xe4) => Self::Mp3,
             _ => return None,
         })
+    }
+
+    /// Returns whether further files follow the first, as after `cat`, in a format that does not
+    /// allow this. WAV is left to the check of its length.
+    pub fn has_joined_files(self, file: &[u8]) -> bool {
+        let repeats = |is_start: fn(&[u8]) -> bool| file.windows(12).skip(1).any(is_start);
+        match self {
+            Self::Aiff => repeats(|it| it.starts_with(b"FORM") && it[8..].starts_with(b"AIF")),
+            Self::Caf => repeats(|it| it == b"caff\0\x01\0\0desc"),
+            Self::Flac => repeats(|it| it.starts_with(b"fLaC") && it[5..8] == [0, 0, 34]),
+            Self::Matroska => matroska::count_files(file) > 1,
+            Self::Mp4 => mp4::count_files(file) > 1,
+            Self::Aac | Self::Mp3 | Self::Ogg | Self::Wav => false,
+        }
     }
 
     pub fn reader<'a>(self, file: &'a [u8]) -> Result<Box<dyn FormatReader + 'a>, Error> {

@@ -2,6 +2,7 @@
 //! Tells whether a Matroska file is complete (RFC 9559). Its duration cannot, because that is the
 //! end of the longest track.
 
+const HEADER: u64 = 0x1a45_dfa3;
 const SEGMENT: u64 = 0x1853_8067;
 const CLUSTER: u64 = 0x1f43_b675;
 
@@ -28,6 +29,11 @@ impl Structure {
         }
         Self::Broken
     }
+}
+
+/// Counts the files that begin in these bytes, which are several after `cat`.
+pub fn count_files(mut file: &[u8]) -> usize {
+    std::iter::from_fn(|| take_element(&mut file)).filter(|&(id, _)| id == HEADER).count()
 }
 
 /// Returns whether the content of a segment or a cluster consists of whole elements.

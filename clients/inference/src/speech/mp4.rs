@@ -52,6 +52,11 @@ pub fn delays_all_tracks(file: &[u8]) -> bool {
     })
 }
 
+/// Counts the files that begin in these bytes, which are several after `cat`.
+pub fn count_files(file: &[u8]) -> usize {
+    all(file, b"ftyp").count()
+}
+
 /// Returns whether the file ends inside a fragment, which symphonia takes for a regular end.
 pub fn ends_inside_fragment(file: &[u8]) -> bool {
     let (mut rest, mut awaits_samples) = (file, false);

@@ -21,6 +21,8 @@ use super::mp4::{ends_inside_fragment, has_wide_big_endian_samples};
 
 const ADVICE: &str = "convert it with `ffmpeg -i FILE -vn -ac 1 -ar 16000 recording.flac`";
 
+const JOINED: &str = "the audio consists of files that were joined, so transcribe them separately";
+
 const RATES: RangeInclusive<u32> = 1_000..=768_000;
 
 /// A few kilobytes of FLAC can hold days of silence.
@@ -73,7 +75,7 @@ impl<'a> Recording<'a> {
                 "cannot read the audio's header ({error}); the file is cut off, or its recording \
                  was never finished"
             ),
-            _ => anyhow!("cannot read the audio's header ({error}); {ADVICE}"),
+            _ => anyhow!("cannot read the audio's header ({error}); {}", advice(format, file)),
         })?;
         let (track, decoder, rate) = open_track(file, &*reader)?;
         // A program that writes WAV to a pipe announces the largest length that it can, and a
@@ -165,6 +167,8 @@ impl<'a> Recording<'a> {
         let damage = self.first_damage.map(|length| self.seconds_of(length));
         if damage.is_some() && self.decoded_length == 0 {
             Some(format!("the audio is damaged or in an unknown codec; {ADVICE}"))
+        } else if self.format.has_joined_files(self.file) {
+            Some(format!("{JOINED}, or those after the first may be missing or wrong"))
         } else if let Some(mut place) = damage.into_iter().chain(gap).reduce(f64::min) {
             if let Ok(Some(edits)) = &self.edits {
                 place = edits.timeline.end(place);
@@ -324,7 +328,9 @@ impl<'a> Recording<'a> {
                         matches!(self.format, Format::Aac | Format::Mp4 | Format::Ogg);
                     return Ok(None);
                 }
-                Err(error) => bail!("the audio is damaged: {error}; {ADVICE}"),
+                Err(error) => {
+                    bail!("the audio is damaged: {error}; {}", advice(self.format, self.file))
+                }
             }
         }
     }
@@ -377,6 +383,11 @@ fn open_track(
     let rate = decoder.codec_params().sample_rate.unwrap_or(0);
     ensure!(RATES.contains(&rate), "the sample rate is {rate} Hz, which is outside {RATES:?}");
     Ok((track.clone(), decoder, rate))
+}
+
+/// Says what to do with a file whose structure cannot be read.
+fn advice(format: Format, file: &[u8]) -> &'static str {
+    if format.has_joined_files(file) { JOINED } else { ADVICE }
 }
 
 fn audio_of(track: &Track) -> Option<&AudioCodecParameters> {

@@ -54,6 +54,11 @@ LAYOUTS: list[tuple[str, dict[str, Any]]] = [
     ("mp4", {"video_seconds": 7, "moov_size": "4000"}),
     *(("mp4", {**FRAGMENTS, "movflags": it}) for it in ("frag_keyframe", "delay_moov", "dash")),
 ]
+each_layout = pytest.mark.parametrize(
+    ("container", "options"),
+    [(name, options) for names, options in LAYOUTS for name in names.split()],
+    ids=str,
+)
 
 
 @pytest.fixture
@@ -79,11 +84,7 @@ def times(outcome: Outcome) -> list[tuple[float, float]]:
     return [(segment["start"], segment["end"]) for segment in outcome.json()["segments"]]
 
 
-@pytest.mark.parametrize(
-    ("container", "options"),
-    [(name, options) for names, options in LAYOUTS for name in names.split()],
-    ids=str,
-)
+@each_layout
 def test_a_file_is_heard_as_by_ffmpeg_and_reported_only_if_truncated(
     hear: Hear, container: str, options: dict[str, Any]
 ) -> None:
@@ -100,6 +101,20 @@ def test_a_file_is_heard_as_by_ffmpeg_and_reported_only_if_truncated(
             assert "no speech from 1 to 2 s" in ours.header["warning"], codec
             assert "no speech from 1 to 2 s" in ffmpegs.header["warning"], codec
         assert re.match(LOSS, complaint(truncated)), codec
+
+
+@each_layout
+def test_files_that_were_joined_are_heard_whole_or_named(
+    hear: Hear, container: str, options: dict[str, Any]
+) -> None:
+    kind = f"{container}/{CODECS[container][0]}"
+    [outcome] = hear(encoded(kind, **options) + encoded(kind, SAMPLES[:32000], **options))
+    if container in ("adts", "mp2", "mp3", "ogg"):
+        assert outcome.json()["seconds"] == pytest.approx(6, abs=0.4)
+    elif container == "wav":
+        assert "but the file goes on" in complaint(outcome)
+    else:
+        assert "consists of files that were joined" in complaint(outcome)
 
 
 def test_an_unknown_length_or_a_final_tag_changes_nothing(hear: Hear) -> None:
