@@ -17,7 +17,7 @@ fi
 
 # Cargo goes by the dates of files, which are all new in a fresh clone. In this copy, only what has
 # really changed gets a new date.
-for part in Cargo.lock Cargo.toml shims src; do
+for part in Cargo.lock Cargo.toml fuzz shims src; do
   diff --recursive --brief "$here/$part" $part &>/dev/null || { rm -rf $part && cp -r "$here/$part" .; }
 done
 

@@ -86,3 +86,22 @@ if(VCP_WITH_POSTGRESQL)
     target_include_directories(fuzz_database_url PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/store")
   endif()
 endif()
+
+# The inference program's parsers are in Rust, and rustc adds the counters that libFuzzer reads.
+if(VCP_SANITIZE MATCHES "fuzzer")
+  find_program(CARGO_EXECUTABLE cargo PATHS "$ENV{HOME}/.cargo/bin" REQUIRED)
+  set(crate "${PROJECT_SOURCE_DIR}/clients/inference")
+  set(program "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/fuzz_recordings")
+  file(GLOB sources CONFIGURE_DEPENDS "${crate}/Cargo.*" "${crate}/fuzz/*" "${crate}/src/speech/*.rs")
+  set(counters level=4 inline-8bit-counters pc-table trace-compares)
+  list(TRANSFORM counters PREPEND -Cllvm-args=-sanitizer-coverage-)
+  add_custom_command(
+    OUTPUT "${program}"
+    COMMAND "${CARGO_EXECUTABLE}" rustc --quiet --locked --manifest-path "${crate}/fuzz/Cargo.toml"
+            --target-dir cargo -- -Copt-level=1 -Cdebug-assertions -Cpasses=sancov-module ${counters}
+    COMMAND "${CMAKE_CXX_COMPILER}" -fsanitize=fuzzer cargo/debug/libfuzz_recordings.a
+            -Wl,--undefined=LLVMFuzzerTestOneInput -o "${program}"
+    DEPENDS ${sources})
+  add_custom_target(fuzz_recordings DEPENDS "${program}")
+  add_dependencies(fuzz_targets fuzz_recordings)
+endif()
