@@ -63,16 +63,18 @@ run_ctest() {
   # Black-box tests wait for half of their time, unless a sanitizer slows the programs down.
   [ "$1" != release ] || at_once=$((2 * jobs))
   shift
+  # Any other ctest in this directory would replace LastTest.log, so each step has its own report.
   ctest --test-dir "$directory" --parallel "$at_once" --output-on-failure --no-tests=error \
-    --no-label-summary "$@" |
+    --no-label-summary --output-junit "$VCP_REPORT" --test-output-size-passed 100000000 "$@" |
     sed -uE '/^ +Start +[0-9]+: |^Internal ctest|^Test project/d
       s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: (.*\*\*\*)/FAILED: \1/
       s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: /  /' || status=$?
   # ctest hides the output of programs that pass, and with it their skips, retries and totals.
-  awk '/^(Skipped|Retried): / { print }
+  awk '{ sub(/^\t*<system-out>/, "") }
+    /^(Skipped|Retried): / { print }
     /^\[  PASSED  \] [0-9]+ test/ { passed += $4 }
     match($0, /[0-9]+ passed.* in [0-9.]+s/) { passed += substr($0, RSTART) }
-    END { print "Test cases that passed: " passed + 0 }' "$directory/Testing/Temporary/LastTest.log"
+    END { print "Test cases that passed: " passed + 0 }' "$VCP_REPORT"
   return $status
 }
 
