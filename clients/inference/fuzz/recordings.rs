@@ -11,12 +11,12 @@ mod speech {
     pub mod format;
     pub mod matroska;
     pub mod mp4;
+    pub mod properties;
 }
 
-use speech::edits::Edits;
 use speech::format::{Format, is_piped_wav, without_leading_tags};
 use speech::matroska::Structure;
-use speech::{damage, mp4};
+use speech::{damage, mp4, properties};
 
 const TRACK: u32 = 1;
 
@@ -30,8 +30,7 @@ pub unsafe extern "C" fn test_one_input(data: *const u8, size: usize) -> i32 {
     assert!(input.ends_with(file));
     check_containers(file);
     for movie in [file, &movie_around(input)] {
-        check_mp4(movie);
-        check_edits(movie);
+        properties::check_mp4(movie, TRACK);
         look_for_flaws(movie);
     }
     0
@@ -61,11 +60,6 @@ fn check_containers(file: &[u8]) {
     }
 }
 
-fn check_mp4(file: &[u8]) {
-    assert!(mp4::size_before_truncation(file).is_none_or(|size| size > file.len() as u64));
-    assert!(mp4::wide_offsets(file).count() <= file.len() / 8);
-}
-
 /// Calls the parsers that have no simple property. They only must not panic.
 fn look_for_flaws(file: &[u8]) {
     std::hint::black_box([
@@ -77,16 +71,4 @@ fn look_for_flaws(file: &[u8]) {
         mp4::has_misread_flags(file),
         mp4::has_wide_big_endian_samples(file, TRACK),
     ]);
-}
-
-/// Checks that no edit list plays a sample twice or turns time back.
-fn check_edits(file: &[u8]) {
-    let Ok(Some(mut edits)) = Edits::read(file, TRACK, 10.0, 10) else { return };
-    let (stored, mut played) = (Vec::from_iter((0..100u8).map(f32::from)), Vec::new());
-    for packet in stored.chunks(10) {
-        edits.play(f64::from(packet[0]) / 10.0, packet, &mut played);
-    }
-    assert!(played.is_sorted_by(|a, b| a < b));
-    let times = (0..10).map(|second| edits.timeline.start(second.into()));
-    assert!(times.clone().all(f64::is_finite) && times.is_sorted());
 }

@@ -37,7 +37,7 @@ impl Format {
         let has = |place: usize, mark: &[u8]| file.get(place..place + mark.len()) == Some(mark);
         Some(match file {
             _ if has(0, b"RIFF") && has(8, b"WAVE") => Self::Wav,
-            _ if has(0, b"FORM") && has(8, b"AIF") => Self::Aiff,
+            _ if is_aiff(file) => Self::Aiff,
             _ if has(0, b"caff") => Self::Caf,
             _ if has(0, b"fLaC") => Self::Flac,
             _ if has(0, b"OggS") => Self::Ogg,
@@ -54,7 +54,7 @@ impl Format {
     pub fn has_joined_files(self, file: &[u8]) -> bool {
         let repeats = |is_start: fn(&[u8]) -> bool| file.windows(12).skip(1).any(is_start);
         match self {
-            Self::Aiff => repeats(|it| it.starts_with(b"FORM") && it[8..].starts_with(b"AIF")),
+            Self::Aiff => repeats(is_aiff),
             Self::Caf => repeats(|it| it == b"caff\0\x01\0\0desc"),
             Self::Flac => repeats(|it| it.starts_with(b"fLaC") && it[5..8] == [0, 0, 34]),
             Self::Matroska => matroska::count_files(file) > 1,
@@ -135,6 +135,10 @@ impl MediaSource for WithSize<'_> {
     fn byte_len(&self) -> Option<u64> {
         Some(self.size)
     }
+}
+
+fn is_aiff(file: &[u8]) -> bool {
+    matches!(file, [b'F', b'O', b'R', b'M', _, _, _, _, b'A', b'I', b'F', ..])
 }
 
 /// Returns whether a WAV file announces just about 2 or 4 GiB of samples, as programs such as SoX

@@ -14,6 +14,8 @@ mod mp4;
 mod mutants;
 mod network;
 mod prompt;
+#[cfg(test)]
+mod properties;
 mod recording;
 mod resample;
 mod search;

@@ -193,8 +193,8 @@ fn number(bytes: &[u8], start: usize, width: usize) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::edits::Edits;
     use super::super::mutants::mutants;
+    use super::super::properties::check_mp4;
     use super::*;
 
     fn boxed(name: &str, parts: &[Vec<u8>]) -> Vec<u8> {
@@ -237,9 +237,7 @@ mod tests {
         let file = [boxed("moov", &[]), words("mdat", &[0; 4])].concat();
         assert_eq!(size_before_truncation(&file), None);
         assert_eq!(size_before_truncation(&file[..40]), Some(48));
-        for file in mutants(&file) {
-            assert!(size_before_truncation(&file).is_none_or(|it| it > file.len() as u64));
-        }
+        mutants(&file).for_each(|file| check_mp4(&file, 7));
     }
 
     #[test]
@@ -249,18 +247,11 @@ mod tests {
 
     #[test]
     fn no_mutation_plays_a_sample_twice_or_turns_time_back() {
-        let stored = Vec::from_iter((0..100u8).map(f32::from));
         for file in mutants(&fragmented()) {
-            assert!(wide_offsets(&file).count() <= file.len() / 8);
+            check_mp4(&file, 7);
             assert!(!has_wide_big_endian_samples(&file, 7) || track(&file, 7).is_some());
             assert!(!has_misread_flags(&file) || fragments(&file).count() > 0);
             assert!(!ends_inside_fragment(&file) || boxes(&file).count() > 0);
-            let Ok(Some(mut edits)) = Edits::read(&file, 7, 10.0, 10) else { continue };
-            let mut played = Vec::new();
-            stored.chunks(10).for_each(|it| edits.play(f64::from(it[0]) / 10.0, it, &mut played));
-            assert!(played.is_sorted_by(|a, b| a < b), "{file:?}");
-            let times = (0..10).map(|second| edits.timeline.start(second.into()));
-            assert!(times.clone().all(f64::is_finite) && times.is_sorted(), "{file:?}");
         }
     }
 }
