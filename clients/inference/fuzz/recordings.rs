@@ -9,6 +9,7 @@ mod speech {
     pub mod damage;
     pub mod edits;
     pub mod format;
+    pub mod joins;
     pub mod matroska;
     pub mod mp4;
     pub mod properties;
@@ -16,7 +17,7 @@ mod speech {
 
 use speech::format::{Format, is_piped_wav, without_leading_tags};
 use speech::matroska::Structure;
-use speech::{damage, mp4, properties};
+use speech::{damage, joins, mp4, properties};
 
 const TRACK: u32 = 1;
 
@@ -63,7 +64,7 @@ fn check_containers(file: &[u8]) {
 /// Calls the parsers that have no simple property. They only must not panic.
 fn look_for_flaws(file: &[u8]) {
     std::hint::black_box([
-        Format::of(file).is_some_and(|format| format.has_joined_files(file)),
+        Format::of(file).is_some_and(|format| joins::has_joined_files(format, file)),
         is_piped_wav(file),
         damage::has_damaged_ogg_page(file),
         damage::has_impossible_mp4_offset(file),

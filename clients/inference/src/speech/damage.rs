@@ -4,6 +4,7 @@
 use symphonia::core::checksum::Crc32;
 use symphonia::core::io::Monitor;
 
+use super::format::Format;
 use super::mp4::wide_offsets;
 
 /// Returns whether further pages follow a damaged one. symphonia skips such a page silently.
@@ -15,7 +16,7 @@ pub fn has_damaged_ogg_page(mut rest: &[u8]) -> bool {
 }
 
 /// Returns the bytes after the first page, if its checksum is right.
-fn after_ogg_page(bytes: &[u8]) -> Option<&[u8]> {
+pub fn after_ogg_page(bytes: &[u8]) -> Option<&[u8]> {
     let (header, rest) = bytes.split_first_chunk::<22>()?;
     let (checksum, rest) = rest.split_first_chunk()?;
     let sizes = rest.get(1..=usize::from(*rest.first()?))?;
@@ -59,13 +60,13 @@ pub fn flac_frames(file: &[u8]) -> Option<&[u8]> {
 pub fn after_wav_chunks(file: &[u8]) -> &[u8] {
     let (mut rest, mut has_samples) = (file.get(12..).unwrap_or_default(), false);
     while let [name, size, ..] = rest.as_chunks().0
-        && name != b"RIFF"
+        && Format::of(rest).is_none()
         && name.iter().all(|byte| matches!(byte, b' '..=b'~'))
         && let Some(after) = rest[8..].get(u32::from_le_bytes(*size) as usize..)
     {
         has_samples |= name == b"data";
         // Not all programs pad a chunk of odd size.
-        rest = after.strip_prefix(b"\0").unwrap_or(after);
+        rest = after.strip_prefix(b"\0").filter(|_| size[0] % 2 == 1).unwrap_or(after);
     }
     if has_samples { rest } else { &[] }
 }

@@ -15,8 +15,7 @@ use symphonia::default::formats::{
 };
 
 use super::damage::has_impossible_mp4_offset;
-use super::matroska;
-use super::mp4::{self, has_misread_flags, size_before_truncation};
+use super::mp4::{has_misread_flags, size_before_truncation};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Format {
@@ -37,7 +36,7 @@ impl Format {
         let has = |place: usize, mark: &[u8]| file.get(place..place + mark.len()) == Some(mark);
         Some(match file {
             _ if has(0, b"RIFF") && has(8, b"WAVE") => Self::Wav,
-            _ if is_aiff(file) => Self::Aiff,
+            _ if has(0, b"FORM") && has(8, b"AIF") => Self::Aiff,
             _ if has(0, b"caff") => Self::Caf,
             _ if has(0, b"fLaC") => Self::Flac,
             _ if has(0, b"OggS") => Self::Ogg,
@@ -47,20 +46,6 @@ impl Format {
             [0xff, second, ..] if matches!(second & 0xe6, 0xe2 | 0xe4) => Self::Mp3,
             _ => return None,
         })
-    }
-
-    /// Returns whether further files follow the first, as after `cat`, in a format that does not
-    /// allow this. WAV is left to the check of its length.
-    pub fn has_joined_files(self, file: &[u8]) -> bool {
-        let repeats = |is_start: fn(&[u8]) -> bool| file.windows(12).skip(1).any(is_start);
-        match self {
-            Self::Aiff => repeats(is_aiff),
-            Self::Caf => repeats(|it| it == b"caff\0\x01\0\0desc"),
-            Self::Flac => repeats(|it| it.starts_with(b"fLaC") && it[5..8] == [0, 0, 34]),
-            Self::Matroska => matroska::count_files(file) > 1,
-            Self::Mp4 => mp4::count_files(file) > 1,
-            Self::Aac | Self::Mp3 | Self::Ogg | Self::Wav => false,
-        }
     }
 
     pub fn reader<'a>(self, file: &'a [u8]) -> Result<Box<dyn FormatReader + 'a>, Error> {
@@ -135,10 +120,6 @@ impl MediaSource for WithSize<'_> {
     fn byte_len(&self) -> Option<u64> {
         Some(self.size)
     }
-}
-
-fn is_aiff(file: &[u8]) -> bool {
-    matches!(file, [b'F', b'O', b'R', b'M', _, _, _, _, b'A', b'I', b'F', ..])
 }
 
 /// Returns whether a WAV file announces just about 2 or 4 GiB of samples, as programs such as SoX

@@ -2,7 +2,6 @@
 //! Tells whether a Matroska file is complete (RFC 9559). Its duration cannot, because that is the
 //! end of the longest track.
 
-const HEADER: u64 = 0x1a45_dfa3;
 const SEGMENT: u64 = 0x1853_8067;
 const CLUSTER: u64 = 0x1f43_b675;
 
@@ -31,9 +30,9 @@ impl Structure {
     }
 }
 
-/// Counts the files that begin in these bytes, which are several after `cat`.
-pub fn count_files(mut file: &[u8]) -> usize {
-    std::iter::from_fn(|| take_element(&mut file)).filter(|&(id, _)| id == HEADER).count()
+/// Skips an element, or only its header if its size is unknown.
+pub fn after_element(mut bytes: &[u8]) -> Option<&[u8]> {
+    take_element(&mut bytes).map(|_| bytes)
 }
 
 /// Returns whether the content of a segment or a cluster consists of whole elements.

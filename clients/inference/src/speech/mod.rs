@@ -7,6 +7,7 @@ mod damage;
 mod edits;
 mod features;
 mod format;
+mod joins;
 mod languages;
 mod matroska;
 mod mp4;

@@ -52,9 +52,8 @@ pub fn delays_all_tracks(file: &[u8]) -> bool {
     })
 }
 
-/// Counts the files that begin in these bytes, which are several after `cat`.
-pub fn count_files(file: &[u8]) -> usize {
-    all(file, b"ftyp").count()
+pub fn after_box(bytes: &[u8]) -> Option<&[u8]> {
+    bytes.get(usize::try_from(sizes(bytes)?.1).ok()?..)
 }
 
 /// Returns whether the file ends inside a fragment, which symphonia takes for a regular end.
@@ -74,7 +73,7 @@ pub fn ends_inside_fragment(file: &[u8]) -> bool {
 /// Returns the size that a file without fragments had before it was cut off inside its samples.
 pub fn size_before_truncation(file: &[u8]) -> Option<u64> {
     let mut rest = file;
-    while let Some(after) = rest.get(usize::try_from(sizes(rest)?.1).ok()?..) {
+    while let Some(after) = after_box(rest) {
         rest = after;
     }
     let size = sizes(rest)?.1.checked_add((file.len() - rest.len()) as u64)?;

@@ -16,6 +16,7 @@ use super::clock::{Clock, TOLERANCE_SECONDS};
 use super::damage::{after_wav_chunks, flac_frames, has_damaged_ogg_page};
 use super::edits::{Edits, PLAYS_NOTHING, Timeline};
 use super::format::{Format, is_piped_wav, without_leading_tags};
+use super::joins::has_joined_files;
 use super::matroska::Structure;
 use super::mp4::{ends_inside_fragment, has_wide_big_endian_samples};
 
@@ -167,7 +168,7 @@ impl<'a> Recording<'a> {
         let damage = self.first_damage.map(|length| self.seconds_of(length));
         if damage.is_some() && self.decoded_length == 0 {
             Some(format!("the audio is damaged or in an unknown codec; {ADVICE}"))
-        } else if self.format.has_joined_files(self.file) {
+        } else if has_joined_files(self.format, self.file) {
             Some(format!("{JOINED}, or those after the first may be missing or wrong"))
         } else if let Some(mut place) = damage.into_iter().chain(gap).reduce(f64::min) {
             if let Ok(Some(edits)) = &self.edits {
@@ -317,8 +318,9 @@ impl<'a> Recording<'a> {
                 }
                 // Ogg files can be joined, and each part has its own header.
                 Err(Error::ResetRequired) => {
-                    let (track, decoder, rate) = open_track(self.file, &*self.reader)?;
-                    ensure!(rate == self.rate, "the audio changes its sample rate; {ADVICE}");
+                    let (track, decoder, rate) = open_track(self.file, &*self.reader)
+                        .map_err(|_| anyhow!("cannot decode a later part; {JOINED}"))?;
+                    ensure!(rate == self.rate, "the audio changes its sample rate; {JOINED}");
                     (self.track, self.decoder) = (track, decoder);
                     self.clock.restart();
                 }
@@ -387,7 +389,7 @@ fn open_track(
 
 /// Says what to do with a file whose structure cannot be read.
 fn advice(format: Format, file: &[u8]) -> &'static str {
-    if format.has_joined_files(file) { JOINED } else { ADVICE }
+    if has_joined_files(format, file) { JOINED } else { ADVICE }
 }
 
 fn audio_of(track: &Track) -> Option<&AudioCodecParameters> {
@@ -404,7 +406,7 @@ fn check_length(length: u64, rate: u32) -> Result<()> {
     Ok(())
 }
 
-/// Returns whether a WAV file is longer than it says, as after a recorder's crash or after `cat`.
+/// Returns whether a WAV file is longer than it says, as after a recorder's crash.
 fn has_unlisted_samples(file: &[u8]) -> bool {
     let rest = after_wav_chunks(file);
     // Programs that tag MP3 files append the same tags to WAV files.

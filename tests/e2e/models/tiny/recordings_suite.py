@@ -103,18 +103,46 @@ def test_a_file_is_heard_as_by_ffmpeg_and_reported_only_if_truncated(
         assert re.match(LOSS, complaint(truncated)), codec
 
 
+def assert_whole_or_named(hear: Hear, pairs: list[tuple[str, bytes, str, bytes]]) -> None:
+    """Joins each pair of files, which last 1 s each and are given with their containers."""
+    outcomes = hear(*(first + second for _, first, _, second in pairs))
+    for (first, _, second, _), outcome in zip(pairs, outcomes, strict=True):
+        if first == second and first in ("adts", "mp2", "mp3", "ogg"):
+            assert outcome.json()["seconds"] == pytest.approx(2, abs=0.4), first
+        elif {first, second} == {"mp2", "mp3"}:
+            assert re.match(LOSS, complaint(outcome)), (first, second)
+        else:
+            assert "consists of files that were joined" in complaint(outcome), (first, second)
+
+
+def one_second(container: str, **options: Any) -> tuple[str, bytes]:
+    return container, encoded(f"{container}/{CODECS[container][0]}", SAMPLES[:16000], **options)
+
+
 @each_layout
 def test_files_that_were_joined_are_heard_whole_or_named(
     hear: Hear, container: str, options: dict[str, Any]
 ) -> None:
-    kind = f"{container}/{CODECS[container][0]}"
-    [outcome] = hear(encoded(kind, **options) + encoded(kind, SAMPLES[:32000], **options))
-    if container in ("adts", "mp2", "mp3", "ogg"):
-        assert outcome.json()["seconds"] == pytest.approx(6, abs=0.4)
-    elif container == "wav":
-        assert "but the file goes on" in complaint(outcome)
-    else:
-        assert "consists of files that were joined" in complaint(outcome)
+    own = one_second(container, **options)
+    others = [one_second(other) for other in CODECS if other != container]
+    pairs = [(own, own), *((own, it) for it in others), *((it, own) for it in others)]
+    assert_whole_or_named(hear, [(*first, *second) for first, second in pairs])
+
+
+@pytest.mark.parametrize("container", ["wav", "flac"])
+def test_a_file_after_one_of_unknown_length_is_named(hear: Hear, container: str) -> None:
+    first = one_second(container, piped=True)
+    others = [one_second(other) for other in CODECS]
+    for rate in (8000, 11025, 22050, 32000, 44100, 48000):
+        others.append(one_second("mp3", rate=rate, id3v2_version="0", write_xing="0"))
+    others.append(one_second("mp2", rate=44100))
+    assert_whole_or_named(hear, [(*first, *second) for second in others])
+
+
+def test_ogg_files_that_cannot_be_played_in_a_row_are_named(hear: Hear) -> None:
+    seconds = [encoded("ogg/flac", rate=48000), encoded("ogg/libopus")]
+    for outcome in hear(*(encoded("ogg/flac") + second for second in seconds)):
+        assert "consists of files that were joined" in outcome.header["error"]
 
 
 def test_an_unknown_length_or_a_final_tag_changes_nothing(hear: Hear) -> None:
@@ -243,8 +271,8 @@ def test_flac_without_its_first_frames_is_not_damaged(hear: Hear) -> None:
 
 def test_samples_beyond_the_length_in_a_wav_header_are_named(hear: Hear) -> None:
     file = wav(SAMPLES[:16000])
-    for outcome in hear(file + SAMPLES[16000:].tobytes(), file + file):
-        assert "ends after 1.00 s according to its header" in complaint(outcome)
+    [outcome] = hear(file + SAMPLES[16000:].tobytes())
+    assert "ends after 1.00 s according to its header" in complaint(outcome)
     tails = [b"LIST" + pack("<I", 5000) + b"a" * 5000, b"ID3" + b"a" * 5000, bytes(5000), b"\r\n"]
     assert hear(*(file + tail for tail in tails)) == hear(file) * len(tails)
 
