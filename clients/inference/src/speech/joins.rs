@@ -34,7 +34,7 @@ pub fn has_joined_files(format: Format, file: &[u8]) -> bool {
     }
 }
 
-/// Like `Format::of`, but compares so many bytes that samples do not match by chance.
+/// Returns the format, with stricter checks than `Format::of` so that audio data is rarely matched.
 fn certain_format(bytes: &[u8]) -> Option<Format> {
     let has = |place: usize, mark: &[u8]| bytes.get(place..place + mark.len()) == Some(mark);
     let has_frames = |length: fn(&[u8]) -> Option<usize>| {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What holds for any bytes that are read as MP4. Both the unit tests and the fuzz target check it.
+//! Checks the invariants of the MP4 parser for both the unit tests and the fuzz target.
 
 use super::edits::Edits;
 use super::mp4;
