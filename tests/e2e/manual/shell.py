@@ -16,7 +16,7 @@ import signal
 import subprocess
 import time
 
-from harness.wait import eventually
+from harness.wait import Deadline, eventually
 
 from . import pages
 
@@ -136,10 +136,12 @@ class Shell:
         self._process.stdout.close()
 
     def _start(self, block):
+        # The log is created first, because it may be read before the job has begun to run.
+        log = f'"$manual_logs/{len(self._background)}"'
         # Job control gives the block a process group, through which all of it can be stopped.
-        self.run(f"set -m; (trap - ERR; set -e; eval {shlex.quote(self.adapt(block.text))}) "
-                 f'>"$manual_logs/{len(self._background)}" 2>&1 9>&- & '
-                 "set +m; manual_jobs+=($!)", block)
+        self.run(f": >{log}; set -m; "
+                 f"(trap - ERR; set -e; eval {shlex.quote(self.adapt(block.text))}) "
+                 f">{log} 2>&1 9>&- & set +m; manual_jobs+=($!)", block)
         self._background.append(block)
 
     def _check_job(self, index, block):
@@ -148,7 +150,7 @@ class Shell:
                             f"{block} should keep running")
 
         if block.output:
-            with contextlib.suppress(AssertionError):  # The check below has the better message.
+            with contextlib.suppress(Deadline):  # The check below has the better message.
                 eventually(lambda: pages.matches(block.output.text, printed(),
                                                  block.output.language), "the output", 60)
         pages.check_output(block, printed())
