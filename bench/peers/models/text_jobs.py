@@ -78,7 +78,8 @@ def embed(bench: Bench) -> Comparison:
 def rerank(bench: Bench) -> Comparison:
     count, folder = bench.count(1000), bench.work / "passages"
     write_texts(folder, count, words=50)
-    model, exported = download(MS_MARCO), export(MS_MARCO, "text-classification")
+    model = download(MS_MARCO)
+    exported = export(MS_MARCO, model, "text-classification")
 
     def peer() -> None:
         pairs = [(QUERY, text) for text in texts_in(folder)]

@@ -106,6 +106,7 @@ def test_only_a_complete_cache_is_used_offline(models, server, tools, downloaded
     snapshot = downloaded(MINILM)
     repository = snapshot.parents[1]
     copy = shutil.copytree(repository, tmp_path / "hub" / repository.name, symlinks=True)
+    write(copy, {"refs/main": snapshot.name})  # A download of a commit notes no branch.
     monkeypatch.setenv("HF_HUB_CACHE", str(copy.parent))
     monkeypatch.setenv("HF_HUB_OFFLINE", "1")
     text = write(tmp_path, {"a.txt": "A cat."}) / "a.txt"

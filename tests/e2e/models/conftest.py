@@ -16,6 +16,21 @@ from harness.tools.tab import Tab, open_tab
 
 # A repository often has its weights in other formats too.
 DOWNLOADED = ["*.json", "*.txt", "*.jinja", "model.safetensors"]
+# Models are pinned, so that a stored verdict names what it tested.
+REVISIONS = {
+    "HuggingFaceTB/SmolLM2-135M-Instruct": "12fd25f77366fa6b3b4b768ec3050bf629380bac",
+    "Xenova/all-MiniLM-L6-v2": "751bff37182d3f1213fa05d7196b954e230abad9",
+    "cross-encoder/ms-marco-MiniLM-L6-v2": "233902d25c440f23af6f7d6e94d2946bac0bee0a",
+    "distilbert/distilbert-base-uncased-finetuned-sst-2-english":
+        "714eb0fa89d2f80546fda750413ed43d93601a13",
+    "dslim/bert-base-NER": "d1a3e8f13f8c3566299d95fcfc9a8d2382a9affc",
+    "google/vit-base-patch16-224": "3f49326eb077187dfe1c2a2bb15fbd74e6ab91e3",
+    "microsoft/resnet-50": "34c2154c194f829b11125337b98c8f5f9965ff19",
+    "openai/whisper-tiny": "169d4a4341b33bc18d8881c4b69c2e104e1cc0af",
+    "sentence-transformers/all-MiniLM-L6-v2": "1110a243fdf4706b3f48f1d95db1a4f5529b4d41",
+    "sentence-transformers/all-mpnet-base-v2": "e8c3b32edf5434bc2275fc9bab85f82640a19130",
+    "timm/resnet18.a1_in1k": "491b427b45c94c7fb0e78b5474cc919aff584bbf",
+}
 
 
 @pytest.fixture(scope="session")
@@ -46,16 +61,17 @@ def downloaded(tools: Path) -> Callable[..., Path]:
     @cache
     def download(name: str, *more: str) -> Path:
         includes = [f"--include={pattern}" for pattern in (*DOWNLOADED, *more)]
-        output = succeed(tools / "hf", "download", name, "--quiet", *includes)
+        revision = f"--revision={REVISIONS[name]}"
+        output = succeed(tools / "hf", "download", name, revision, "--quiet", *includes)
         return Path(output.strip().splitlines()[-1])
 
     return download
 
 
 @pytest.fixture(scope="session")
-def exported(tools: Path) -> Callable[[str, str], Path]:
+def exported(downloaded: Callable[..., Path]) -> Callable[[str, str], Path]:
     """Returns the folder into which Optimum has exported a model for a task."""
-    return export
+    return lambda name, task: export(name, downloaded(name), task)
 
 
 @pytest.fixture(scope="session")

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Computes with onnxruntime what the models should give, and prints it as JSON.
 
-    reference.py FOLDER
+    reference.py FOLDER MODEL GRAPH
 
-FOLDER has `texts/`.
+FOLDER has `texts/`. MODEL is the folder of MiniLM, and GRAPH its ONNX file.
 """
 
 import json
@@ -12,14 +12,12 @@ from pathlib import Path
 
 import numpy as np
 import onnxruntime
-from huggingface_hub import hf_hub_download
 from transformers import AutoTokenizer
 
 
-def embed(texts):
-    tokenizer = AutoTokenizer.from_pretrained("sentence-transformers/all-MiniLM-L6-v2")
-    session = onnxruntime.InferenceSession(
-        hf_hub_download("Xenova/all-MiniLM-L6-v2", "onnx/model.onnx"))
+def embed(texts, model, graph):
+    tokenizer = AutoTokenizer.from_pretrained(model)
+    session = onnxruntime.InferenceSession(graph)
     for path in texts:
         inputs = tokenizer(path.read_text(), truncation=True, max_length=256, return_tensors="np",
                            return_token_type_ids=True)
@@ -27,9 +25,9 @@ def embed(texts):
         yield path.name, (mean / np.linalg.norm(mean)).tolist()
 
 
-def main(folder):
-    json.dump({"texts": dict(embed((folder / "texts").iterdir()))}, sys.stdout)
+def main(folder, model, graph):
+    json.dump({"texts": dict(embed((folder / "texts").iterdir(), model, graph))}, sys.stdout)
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]))
+    main(Path(sys.argv[1]), *sys.argv[2:])

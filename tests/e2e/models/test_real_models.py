@@ -51,8 +51,9 @@ def inputs(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def expected(tools, inputs):
-    return json.loads(succeed(tools / "python", HERE / "reference.py", inputs))
+def expected(reference, downloaded, inputs):
+    graph = downloaded("Xenova/all-MiniLM-L6-v2", "onnx/model.onnx") / "onnx/model.onnx"
+    return reference("reference.py", inputs, downloaded(MINILM), graph)
 
 
 @pytest.fixture(scope="module")

@@ -2,7 +2,9 @@
 """Saves the tiny models of text_cases.py in FOLDER, and prints as JSON where each case's model is
 and what sentence-transformers or transformers makes of its inputs.
 
-    text_reference.py FOLDER
+    text_reference.py FOLDER NAME=FOLDER...
+
+The further arguments say where the published models are.
 """
 
 import json
@@ -15,7 +17,6 @@ from typing import Any
 import tokenizers
 import torch
 import transformers
-from huggingface_hub import snapshot_download
 from sentence_transformers import CrossEncoder, SentenceTransformer
 from sentence_transformers.sentence_transformer import modules
 from text_cases import CASES, LICENSE, PAIRS, TEXTS, Case
@@ -96,9 +97,6 @@ def tiny_model(command: str, name: str, parent: Path) -> Path:
 
 
 def folder_of(name: str, case: Case, parent: Path) -> Path:
-    if "/" in case.model:
-        patterns = ["*.json", "*.txt", "model.safetensors"]
-        return Path(snapshot_download(case.model, allow_patterns=patterns))
     source = tiny_model(case.command, case.model, parent)
     folder = Path(shutil.copytree(source, parent / "cases" / name))
     for file, members in case.changes.items():
@@ -123,14 +121,14 @@ def results_of(case: Case, folder: str) -> Any:
     return find(case.items())
 
 
-def main(parent: Path) -> None:
+def main(parent: Path, published: dict[str, str]) -> None:
     found = {}
     for name, case in CASES.items():
-        folder = str(folder_of(name, case, parent))
+        folder = published.get(case.model) or str(folder_of(name, case, parent))
         found[name] = {"folder": folder, "results": results_of(case, folder)}
     json.dump(found, sys.stdout, default=float)
 
 
 if __name__ == "__main__":
     with torch.no_grad():
-        main(Path(sys.argv[1]))
+        main(Path(sys.argv[1]), dict(each.split("=", 1) for each in sys.argv[2:]))

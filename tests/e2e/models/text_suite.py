@@ -40,8 +40,11 @@ Folders = Callable[..., Path]
 
 
 @pytest.fixture(scope="module")
-def expected(reference: Callable[..., Any], tmp_path_factory: pytest.TempPathFactory) -> Any:
-    return reference("text_reference.py", tmp_path_factory.mktemp("texts"))
+def expected(
+    reference: Callable[..., Any], downloaded: Folders, tmp_path_factory: pytest.TempPathFactory
+) -> Any:
+    published = [f"{name}={downloaded(name)}" for name in CASES if "/" in name]
+    return reference("text_reference.py", tmp_path_factory.mktemp("texts"), *published)
 
 
 @pytest.fixture(scope="module")

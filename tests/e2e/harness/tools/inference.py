@@ -54,8 +54,8 @@ def reference_tools() -> Path:
     return Path(place / "venv/bin")
 
 
-def export(name: str, task: str) -> Path:
-    """Returns the folder that the command in the program's advice makes of a model on the hub."""
+def export(name: str, snapshot: Path, task: str) -> Path:
+    """Returns the folder that the command in the program's advice makes of a downloaded model."""
     [references] = reference_tools().parent.glob("lib/*/site-packages")
     place = CACHE / "model-exporters"
     packages = place / "venv" / references.relative_to(references.parents[2])
@@ -69,7 +69,17 @@ def export(name: str, task: str) -> Path:
     )
     command = [place / "venv/bin/optimum-cli", "export", "onnx", "--model", name, "--task", task]
     folder = CACHE / "exported-models" / f"{name.replace('/', '--')}--{task}"
-    return Path(installed(folder, EXPORTERS, [*command, "model"]) / "model")
+    # Optimum takes no revision, so it gets a cache of its own, whose main branch is the snapshot.
+    link = 'mkdir -p "$1/refs" && ln -s "$2" "$1/snapshots" && printf %s "$3" >"$1/refs/main"'
+    repository = folder / "hub" / snapshot.parents[1].name
+    caches = [f"{prefix}_HUB_CACHE={repository.parent}" for prefix in ("HF", "HUGGINGFACE")]
+    installed(
+        folder,
+        [*EXPORTERS, snapshot.name],
+        ["sh", "-c", link, "sh", repository, snapshot.parent, snapshot.name],
+        ["env", *caches, "HF_HUB_OFFLINE=1", *command, "model"],
+    )
+    return Path(folder / "model")
 
 
 @dataclass
