@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """GMP, GSL and bzip2, built by the guide's recipe, with their own tests. `--long` runs this.
 
-The builds and the tests that passed stay in the cache until the toolchain changes, so an
-interrupted run continues where it was.
+The builds stay in the cache until the toolchain changes, and the tests that passed until vcp does,
+so an interrupted run continues where it was.
 """
 
+import hashlib
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -70,21 +72,31 @@ def test_flintqs_factors_a_number_with_gmp() -> None:
 
 
 @pytest.mark.parametrize(("package", "count"), [("gmp", 197), ("gsl", 59)])
-def test_a_library_passes_its_own_tests(package: str, count: int) -> None:
+def test_a_library_passes_its_own_tests(programs: Any, package: str, count: int) -> None:
+    sandbox = hashlib.sha256(Path(programs.path("vcp")).read_bytes()).hexdigest()
     with built(package) as folder:
-        for name in failures_in(folder):
+        stamp = folder / f"tested-with-{sandbox}"
+        stale = failures_in(folder) if stamp.exists() else verdicts_in(folder)
+        for name in stale:
             (folder / f"{name}.log").unlink(missing_ok=True)
+            (folder / f"{name}.trs").unlink()
+        for earlier in folder.glob("tested-with-*"):
+            earlier.unlink()
+        stamp.touch()
         # Without RECHECK_LOGS, Automake runs only the tests that have no current log.
         check = ["make", "--keep-going", "check", "RECHECK_LOGS="]
         ran = run(VCP_BUILD, *check, cwd=folder, timeout=MAX_STEP_SECONDS)
         assert failures_in(folder) == set()
-        assert len(list(folder.rglob("*.trs"))) == count, ran.stderr[-4000:]
+        assert len(verdicts_in(folder)) == count, ran.stderr[-4000:]
+
+
+def verdicts_in(folder: Path) -> dict[str, bool]:
+    """Returns for each test that Automake has run whether it passed."""
+    return {
+        str(one.relative_to(folder).with_suffix("")): ":test-result: PASS" in one.read_text()
+        for one in folder.rglob("*.trs")
+    }
 
 
 def failures_in(folder: Path) -> set[str]:
-    """Returns the tests whose verdict from Automake is anything but a pass."""
-    return {
-        str(one.relative_to(folder).with_suffix(""))
-        for one in folder.rglob("*.trs")
-        if ":test-result: PASS" not in one.read_text()
-    }
+    return {name for name, has_passed in verdicts_in(folder).items() if not has_passed}
