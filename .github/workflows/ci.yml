@@ -18,17 +18,28 @@ jobs:
     container:
       image: rust:1.95-bookworm # Debian 12 with git, and rustup for the inference program
       options: --init --privileged --shm-size=2g # Tests boot systemd, mount disks and run browsers.
+      volumes: # A runner promises only 14 GB. These hold tools that we do not use.
+        - /usr/local/.ghcup:/unused/haskell
+        - /usr/local/lib/android:/unused/android
+        - /usr/share/dotnet:/unused/dotnet
+        - /usr/share/swift:/unused/swift
     env:
       CACHE: ${{ inputs.long && 'long' || 'ci' }}
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # A test looks up the commits of earlier releases.
+      # vcpd rightly refuses code below a folder of another user, and these belong to the runner's.
+      - name: Take over the checkout and the home folder
+        run: chown -R root "$GITHUB_WORKSPACE" ~ && chown root /__w "${GITHUB_WORKSPACE%/*}" /github
+      - name: Make room on the disk
+        if: runner.environment == 'github-hosted'
+        run: find /unused -mindepth 2 -delete && df -h .
       - uses: mamba-org/setup-micromamba@v2 # The tests install S3 servers from conda-forge.
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      # A run with an empty cache cannot finish every step; the next one continues.
+      # A run with an empty cache cannot finish every part; the next one continues.
       - uses: actions/cache/restore@v5
         id: cache
         with:

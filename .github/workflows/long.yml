@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Runs scripts/test --long every night, beginning with the steps whose verdicts are oldest.
+# Runs scripts/test --long every night, beginning with the parts whose verdicts are oldest.
 # actionlint accepts this workflow, but it has not run on GitHub.
 name: Long tests
 on:

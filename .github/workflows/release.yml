@@ -16,8 +16,19 @@ jobs:
     container:
       image: rust:1.95-bookworm # Debian 12 with git, and rustup for the inference program
       options: --init --privileged # The emulator and the tests mount file systems.
+      volumes: # A runner promises only 14 GB. These hold tools that we do not use.
+        - /usr/local/.ghcup:/unused/haskell
+        - /usr/local/lib/android:/unused/android
+        - /usr/share/dotnet:/unused/dotnet
+        - /usr/share/swift:/unused/swift
     steps:
       - uses: actions/checkout@v5
+      # vcpd rightly refuses code below a folder of another user, and these belong to the runner's.
+      - name: Take over the checkout and the home folder
+        run: chown -R root "$GITHUB_WORKSPACE" ~ && chown root /__w "${GITHUB_WORKSPACE%/*}" /github
+      - name: Make room on the disk
+        if: runner.environment == 'github-hosted'
+        run: find /unused -mindepth 2 -delete && df -h .
       - name: Compare the tag with the version
         if: github.event_name == 'push'
         run: grep -F "version = \"${GITHUB_REF_NAME#v}\"" clients/python/pyproject.toml
@@ -34,8 +45,9 @@ jobs:
           restore-keys: release-
       # A job ends after six hours. The build stops sooner, so that a rerun can continue from the cache.
       - run: timeout 5h scripts/release --all-interpreters
+      # The tests may fail or use up the job's time, so the cache is saved before them.
       - uses: actions/cache/save@v5
-        if: failure() && steps.cache.outcome == 'success'
+        if: ${{ !cancelled() && steps.cache.outcome == 'success' }}
         with:
           path: ~/.cache
           key: ${{ steps.cache.outputs.cache-primary-key }}
