@@ -1,9 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash disable=SC2034,SC2154
-# The steps of scripts/test, which sources this file. A step is a function step_NAME that fails on a
-# finding. Since a step may be interrupted, it also reports each finding immediately, either in a
-# line that begins with "FAILED: " or in a file in the directory $VCP_FINDINGS. Their order
-# changes, so each step builds what it needs.
+# The steps of scripts/test, and their parts, each of which has a verdict of its own:
+#
+#   part NAME MINUTES 'WHAT IT DOES NOT READ' COMMAND...
+#   shares COUNT NAME MINUTES 'WHAT IT DOES NOT READ' COMMAND...
+#
+# The latter adds COUNT parts, whose commands end with their number and COUNT.
+# testing/unread.sh has the groups of what is not read, and testing/commands.sh the commands. The minutes
+# are usual on two cores once everything is built, and may not exceed twenty. Only a part that is named
+# `build` may take longer, because it resumes; its minutes are those after a change to a common header.
 
 plain_steps=(build quick)
 # This is the order on a machine without verdicts. The sanitizers come early, so that a slow one
@@ -16,429 +21,177 @@ long_steps=("${all_steps[@]}" costly repeats cmake suites browsers peers calls m
 # These steps run regardless of the time limit.
 required_steps=(sources build quick api)
 
-declare -A titles=(
-  [sources]='Format, linters and types'
-  [build]='The build'
-  [quick]="Unit tests, the simulation, and each feature's main path"
-  [api]='Most other black-box tests'
-  [tidy]='clang-tidy'
-  [slow]='The slow tests'
-  [compile]='Compiling benchmarks and fuzz targets'
-  [instructions]='The instruction count'
-  [asan]='AddressSanitizer and UndefinedBehaviorSanitizer'
-  [fuzz]='Fuzzing'
-  [package]='Packages and systemd'
-  [inference]='The inference program: linters, unit tests, and a tiny model for each job'
-  [tsan]='ThreadSanitizer'
-  [costly]='The costliest cases of the slow tests'
-  [repeats]='Black-box tests again, over TLS and on PostgreSQL'
-  [cmake]='A plain CMake build without optional libraries'
-  [conda]="The unit tests with conda-forge's compiler and libraries, without systemd or WASI"
-  [suites]="WebAssembly's own test suites"
-  [browsers]='The sandbox in Chromium and Firefox'
-  [peers]='Proofs compared with snarkjs, ZoKrates, arkworks and gnark'
-  [calls]='Python calls compared with Dask and Ray'
-  [science]='numpy and pandas in the sandbox, beside the native ones'
-  [scipy]='Python 3.13, SciPy and scikit-learn in the sandbox, with their own test suites'
-  [buckets]='Content in the buckets of SeaweedFS and Garage'
-  [surviving]='Tasks with checkpoints on nodes that are killed, stopped and drained'
-  [toolchain]='C++ with exceptions, and Lua with setjmp'
-  [vcp-build]='vcp-build with tiny projects, compared with GCC and glibc'
-  [programs]='Real programs from vcp-build, compared with their native builds'
-  [comparisons]='All generated comparisons of vcp-build with GCC, glibc and the processor'
-  [libraries]='GMP, GSL and bzip2 from vcp-build, with their own tests'
-  [workflows]='make, GNU parallel and Snakemake over vcp exec, compared with native runs'
-  [models]='Real models compared with onnxruntime and PyTorch'
-  [learning]="Federated learning with PyTorch and Flower's quickstarts"
-  [wheels]='Python packages from PyPI in the sandbox, the files of functions, and joblib'
-  [clusters]='Slurm, and the Helm chart on a Kubernetes API server'
-  [release]='The files of a release, on other systems'
-  [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
-  [tsan-api]='Black-box tests with ThreadSanitizer'
-  [pgo]='The profile-guided build')
+mesh_programs='vcpd vcp vcp-node'
 
-# run_ctest PRESET OPTION...: prints a line for each test program, and the output of those that fail.
-run_ctest() {
-  local directory=$root/build/$1 status=0 at_once=$((jobs + 1))
-  # Black-box tests wait for half of their time, unless a sanitizer slows the programs down.
-  [ "$1" != release ] || at_once=$((2 * jobs))
-  shift
-  # Any other ctest in this directory would replace LastTest.log, so each step has its own report.
-  ctest --test-dir "$directory" --parallel "$at_once" --output-on-failure --no-tests=error \
-    --no-label-summary --output-junit "$VCP_REPORT" --test-output-size-passed 100000000 "$@" |
-    sed -uE '/^ +Start +[0-9]+: |^Internal ctest|^Test project/d
-      s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: (.*\*\*\*)/FAILED: \1/
-      s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: /  /' || status=$?
-  # ctest hides the output of programs that pass, and with it their skips, retries and totals.
-  awk '{ sub(/^\t*<system-out>/, "") }
-    /^(Skipped|Retried): / { print }
-    /^\[  PASSED  \] [0-9]+ test/ { passed += $4 }
-    match($0, /[0-9]+ passed.* in [0-9.]+s/) { passed += substr($0, RSTART) }
-    END { print "Test cases that passed: " passed + 0 }' "$VCP_REPORT"
-  return $status
-}
+# --- The steps of --all
 
-# sanitized PRESET OPTION...: runs ctest. Reports go to files, because a black-box test throws away the
-# output of a program that it ends early.
-sanitized() {
-  local common="log_path=$VCP_FINDINGS/report:halt_on_error=1"
-  # Wasmtime's trap handler allocates, which is safe: machine code holds no lock when it traps.
-  local tsan=second_deadlock_stack=1:report_signal_unsafe=0
-  ASAN_OPTIONS=$common:detect_stack_use_after_return=1 \
-    UBSAN_OPTIONS=$common:print_stacktrace=1 \
-    TSAN_OPTIONS=$common:$tsan:suppressions=$root/scripts/tsan.suppressions \
-    run_ctest "$@"
-}
+step sources 'Format, linters and types'
+part - 1 tree check_sources
 
-# run_pytest PYTHON ARGUMENT...: runs black-box tests that ctest does not know.
-run_pytest() {
-  "$1" -B -m pytest -q "${@:2}" --bin-dir "$root/build/release/bin"
-}
+step build 'The build'
+part - 3 tree build release quick_tests
 
-step_sources() {
-  "$root/scripts/check-sources"
-  "$root/scripts/check-wasmtime"
-}
+step quick "Unit tests, the simulation, and each feature's main path"
+part - 3 tree test_quickly
 
-step_build() {
-  build release quick_tests
-}
-
-step_quick() {
-  build release quick_tests
-  run_ctest release --label-regex quick
-}
-
-# On a slow machine, a test that had to build the interpreter would exceed its time limit.
-build_interpreter() {
-  from_interpreters python_interpreter >/dev/null
-}
-
-step_api() {
-  build release
-  build_interpreter
-  run_ctest release --label-exclude 'quick|slow|systemd|repeat'
-}
-
-step_tidy() {
-  build fuzz build.ninja
-  "$root/scripts/check-tidy" "$root/build/fuzz" "$cache/tidy"
-}
-
-step_slow() {
-  build release
-  VCP_TESTS_SHARED_DIR=$(mktemp -d) && export VCP_TESTS_SHARED_DIR
-  trap 'rm -rf "$VCP_TESTS_SHARED_DIR"' EXIT
-  run_ctest release --label-regex slow
-}
-
-step_costly() {
-  local files
-  build release
-  mapfile -t files < <(grep -lF mark.costly "$root"/tests/e2e/*/test_*.py)
-  "$python" -m pytest -q -m costly "${files[@]}" --bin-dir "$root/build/release/bin"
-}
-
-step_compile() {
-  build release benchmarks long_tests zk_peer_cases store_without_postgresql
-  build fuzz fuzz_targets
-}
-
-step_instructions() {
-  build release vcpd vcp-load
-  "$python" "$root/bench/load/instructions.py" --bin-dir "$root/build/release/bin" --check
-}
+step api 'Most other black-box tests'
+part manual 3 tree test_api manual 1 1
+shares 2 tests 6 'mesh !unit_tests' test_api others
 
 # The fuzz targets have these sanitizers too, so one build serves both.
-step_asan() {
-  build fuzz unit_tests vcpd vcp vcp-node
-  sanitized fuzz --label-regex 'unit|lifetimes'
-}
+step asan 'AddressSanitizer and UndefinedBehaviorSanitizer'
+part build 20 units build fuzz unit_tests vcpd vcp vcp-node
+shares 2 units 7 units sanitized_units fuzz unit_tests unit
+part lifetimes 3 mesh sanitized_lifetimes fuzz
 
-step_fuzz() {
-  "$root/scripts/fuzz" --seconds "$fuzz_seconds"
-}
+step tsan 'ThreadSanitizer'
+part build 12 units build tsan threaded_tests vcpd vcp vcp-node
+part units 6 units sanitized_units tsan threaded_tests threads 1 1
+part lifetimes 3 mesh sanitized_lifetimes tsan
 
-step_package() {
-  build release
-  "$root/scripts/check-packages"
-  run_ctest release --label-regex systemd
-}
+step slow 'The slow tests'
+part manual 4 tree test_slowly manual 1 1
+shares 2 tests 8 mesh test_slowly others
 
-step_tsan() {
-  build tsan threaded_tests vcpd vcp vcp-node
-  sanitized tsan --label-regex 'threads|lifetimes'
-}
+# Each part finds the passes of those before it in the cache.
+step tidy 'clang-tidy'
+part libraries 8 tidy check_tidy src/lib tests/lib
+part programs 10 tidy check_tidy src
+part others 10 tidy check_tidy
 
-step_repeats() {
-  build release
-  run_ctest release --label-regex repeat
-}
+step instructions 'The instruction count'
+part - 2 programs count_instructions
 
-step_cmake() {
-  local directory=$root/build/plain
-  cmake -S "$root" -B "$directory" -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
-    -DVCP_WITH_POSTGRESQL=OFF -DVCP_WITH_SYSTEMD=OFF -DVCP_WITH_TCMALLOC=OFF
-  cmake --build "$directory" --parallel "$jobs"
-  "$python" "$root/bench/load/smoke.py" --bin-dir "$directory/bin"
-}
+step compile 'Compiling benchmarks and fuzz targets'
+part - 6 'cpp !clients/inference/' compile_the_rest
 
-step_conda() {
-  local packages=$root/cmake/environment.yml name
-  if ! command -v micromamba >/dev/null; then
-    echo 'Skipped: the build with conda-forge: no micromamba'
-    return
-  fi
-  # The build folder has this name too, because CMake keeps to the tools that it found first.
-  name=conda-$(sha256sum <"$packages" | cut -c 1-16)
-  export CONDA_PREFIX=$cache/$name PATH=$cache/$name/bin:$PATH
-  install_once "$CONDA_PREFIX" micromamba create --quiet --yes --prefix "$CONDA_PREFIX" --file "$packages"
-  # -Og compiles much sooner than the default.
-  cmake -S "$root" --preset conda -B "$root/build/$name" -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_FLAGS=-Og \
-    -DWASM_CLANG=OFF -DWASM_CLANGXX=OFF
-  build "$name"
-  run_ctest "$name" --label-regex unit --exclude-regex more_seeds
-  "$python" "$root/bench/load/smoke.py" --bin-dir "$root/build/$name/bin"
-}
+step fuzz 'Fuzzing'
+part - $((fuzz_seconds / 60 + 1)) fuzzers scripts/fuzz --seconds "$fuzz_seconds"
 
-# checkout REPOSITORY COMMIT: fetches a commit from GitHub unless it is cached, and prints its
-# directory.
-checkout() {
-  local directory=$cache/suites/$2
-  if [ ! -d "$directory" ]; then
-    rm -rf "$directory.partial" && git init --quiet "$directory.partial" &&
-      git -C "$directory.partial" fetch --quiet --depth 1 "https://github.com/$1" "$2" &&
-      git -C "$directory.partial" checkout --quiet FETCH_HEAD &&
-      mv "$directory.partial" "$directory" || return
-  fi
-  printf '%s\n' "$directory"
-}
+step package 'Packages and systemd'
+part - 6 tree test_packages
 
-# from_interpreters FUNCTION: builds or installs a Python unless it is cached, and prints its path.
-from_interpreters() {
-  PYTHONPATH=$root/tests/e2e "$python" -B -c "from harness.tools.interpreters import $1; print($1())"
-}
+step inference 'The inference program'
+part units 5 'sandbox toolchain interpreters' check_inference
+part tiny 8 'model_suite with_tab' test_models 'vcp tab_core' models/{tiny,tiny/{inputs,numbers,recordings}}_suite.py
 
-# Runs the rewriting pass beside its oracle on the core suite, generated modules, CPython and Go.
-compare_with_oracle() {
-  local work=$root/build/oracle filter='*' interpreter
-  cargo build --quiet --locked --jobs "$jobs" --target-dir "$cache/smith" \
-    --manifest-path "$root/tests/lib/wasm/rewrite/smith/Cargo.toml"
-  "$cache/smith/debug/smith" "$work/smith" 1000
-  interpreter=$(from_interpreters python_interpreter)
-  if [[ $(go tool dist list) == *wasip1/wasm* ]]; then
-    "$root/examples/build" --go "$work"
-  else
-    echo 'Skipped: the Go example: no recent Go'
-    filter='-Runtimes.Go*'
-  fi
-  VCP_SMITH_MODULES=$work/smith VCP_PYTHON_WASM=$interpreter VCP_GO_PRIMES=$work/primes.wasm \
-    "$root/build/release/bin/test_rewrite_suite" --gtest_brief=1 --gtest_filter="$filter"
-}
+step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
+generated=(toolchain/{driver,libc,linking,openmp,order,pointers,torture,vectors}_suite.py)
+part projects 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
+  test_toolchain vcp toolchain/build_suite.py
+part comparisons 8 vcp_build test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
+part mesh 1 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/{exec,sweep}_suite.py
 
-find_wasi_suite() {
-  : "${VCP_WASI_SUITE:=$(checkout WebAssembly/wasi-testsuite 9f80ca35444cfd9e63100725615140a346652e6c)}"
-  [ -d "$VCP_WASI_SUITE" ] || die 'cannot get the WASI suite; VCP_WASI_SUITE may name a checkout'
-  export VCP_WASI_SUITE
-}
+# --- The further steps of --long
 
-step_suites() {
-  find_wasi_suite
-  : "${VCP_WASM_SUITE:=$(checkout WebAssembly/testsuite 193e551ff22663995b1ac95dc62344133669e14b)}"
-  [ -d "$VCP_WASM_SUITE" ] || die 'cannot get the core suite; VCP_WASM_SUITE may name a checkout'
-  export VCP_WASM_SUITE
-  build release long_tests vcpd vcp vcp-node
-  "$root/build/release/bin/test_wasi_suite" --gtest_brief=1
-  run_pytest "$python" "$root"/tests/e2e/cli/{wasi_suite,paused_runtimes}.py
-  "$root/build/release/bin/test_wasm_suite" --gtest_brief=1
-  compare_with_oracle
-}
+step costly 'The costliest cases of the slow tests'
+part manual 5 tree test_costly tests/e2e/install
+part others 7 mesh test_costly tests/e2e --exclude-dir=install
 
-step_browsers() {
-  local tests=$root/tests/e2e/web
-  find_wasi_suite
-  build release
-  # The step `slow` runs test_tab*.py in Chromium.
-  run_pytest "$python" "$tests/tab_suite.py"
-  VCP_TEST_BROWSER=firefox run_pytest "$python" "$tests"/{test_tab*,tab_suite}.py
-}
+step repeats 'Black-box tests again, over TLS and on PostgreSQL'
+part - 3 mesh test_repeats
 
-step_peers() {
-  local peer
-  for peer in snarkjs proofs setups zokrates arkworks gnark; do
-    say "  $peer"
-    if [ $peer = gnark ] && ! has_go_for "$root/tests/lib/zk/peers/gnark"; then
-      echo 'Skipped: gnark: no recent Go'
-      continue
-    fi
-    "$root/tests/lib/zk/peers/run" "$root/build/release" "$peer" 20
-  done
-}
+step cmake 'A plain CMake build without optional libraries'
+part - 13 programs build_plainly
 
-# install_environment DIRECTORY REQUIREMENTS: makes a virtual environment with those packages.
-install_environment() {
-  "$python" -m venv --system-site-packages "$1" &&
-    "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
-}
+step suites "WebAssembly's own test suites"
+part wasi 8 'mesh !@setting/VCP_WASI_SUITE' test_wasi_programs cli/{wasi_suite,paused_runtimes}.py
+part core 8 'units !@setting/VCP_WASM_SUITE' test_core_suite
+part oracle 8 'mesh python_client !@setting/VCP_WASM_SUITE' compare_with_oracle
 
-# environment_with NAME REQUIREMENTS: prints the directory of a cached virtual environment.
-environment_with() {
-  local directory
-  directory=$cache/$1-$({ "$python" --version && cat "$2"; } | sha256sum | cut -c 1-16)
-  install_once "$directory" install_environment "$directory" "$2" >&2 && printf '%s\n' "$directory"
-}
+# The step `slow` runs test_tab*.py in Chromium.
+step browsers 'The sandbox in Chromium and Firefox'
+part chromium 4 'mesh !@setting/VCP_WASI_SUITE' test_tabs chromium web/tab_suite.py
+part firefox 12 'mesh !@setting/VCP_WASI_SUITE' test_tabs firefox 'web/test_tab*.py' web/tab_suite.py
 
-step_calls() {
-  local peers interpreter
-  if ! unshare --map-root-user --net --pid --fork --mount-proc true; then
-    echo 'Skipped: Dask and Ray: no namespaces'
-    return
-  fi
-  peers=$(environment_with call-peers "$root/bench/peers/calls.txt")
-  build release vcpd vcp-node
-  interpreter=$(from_interpreters python_interpreter)
-  "$peers/bin/python" -B "$root/bench/peers/calls.py" --python "$interpreter"
-}
+step peers 'Proofs compared with snarkjs, ZoKrates, arkworks and gnark'
+part - 11 'mesh python_client' compare_proofs snarkjs proofs setups zokrates arkworks gnark
 
-step_science() {
-  local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin")
-  build release vcpd vcp vcp-node
-  run_pytest "$python" "$tests"/test_{numpy,pandas}.py "$root/tests/e2e/pools/arrays_suite.py"
-  "$python" -B "$tests/package_suite.py" numpy "${programs[@]}"
-  "$python" -B "$tests/package_suite.py" pandas "${programs[@]}"
-  "$python" -B "$root/bench/peers/numpy_speed.py" "${programs[@]}"
-}
+step calls 'Python calls compared with Dask and Ray'
+part - 4 'mesh !bench/peers/' compare_calls
 
-step_scipy() {
-  local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin") native
-  build release vcpd vcp vcp-node
-  run_pytest "$python" "$tests"/test_{python313,scipy,sklearn}.py "$tests/pins_suite.py"
-  run_pytest "$python" "$root/tests/e2e/docs/scipy_guide_suite.py"
-  native=$(from_interpreters native_science)
-  OMP_NUM_THREADS=1 run_pytest "$native" "$root"/tests/e2e/science/*_suite.py
-  "$python" -B "$tests/package_suite.py" scipy "${programs[@]}"
-  "$python" -B "$tests/package_suite.py" sklearn "${programs[@]}"
-  "$python" -B "$root/bench/peers/scipy_speed.py" "${programs[@]}"
-}
+step models 'Real models compared with onnxruntime and PyTorch'
+part generation 3 model_suite test_models vcp models/generation_suite.py
+part images 4 model_suite test_models vcp models/images_suite.py
+part speech 2 model_suite test_models vcp models/speech_suite.py
+part text 6 model_suite test_models vcp models/text_suite.py
+part tensors 2 model_suite test_models vcp models/{tensors,weights}_suite.py
+part operators 2 'model_suite with_tab' test_models 'vcp tab_core' models/operators/standard_suite.py
+part mesh 8 'mesh !clients/inference/' test_models "$mesh_programs" models/test_real_models.py
+part clients 8 'guide !docs/guides/models.md' test_models all models/clients_suite.py
 
-step_buckets() {
-  local server status=0
-  build release
-  # The step `slow` runs these with MinIO.
-  for server in seaweedfs garage; do
-    run_pytest "$python" "$root/tests/e2e/buckets" --s3 "$server" || status=1
-  done
-  return $status
-}
+step learning "Federated learning with PyTorch and Flower's quickstarts"
+part flower 8 'mesh !@setting/VCP_FLOWER' test_with_flower learning/quickstart_suite.py
+part torch 12 'mesh !docs/guides/record-privacy.md' \
+  test_learning learning/{generated,influence,records,scales,torch}_suite.py
 
-step_surviving() {
-  build release
-  run_pytest "$python" "$root/tests/e2e/checkpoints/test_surviving.py"
-}
+step wheels 'Python packages from PyPI in the sandbox, the files of functions, and joblib'
+part packages 3 'guide !docs/guides/python-packages.md' test_files python/test_real_packages.py
+part functions 5 mesh test_files python/test_{function_data,function_files,joblib}.py
 
-step_toolchain() {
-  build release
-  run_pytest "$python" "$root/tests/e2e/toolchain/toolchain_suite.py"
-}
+step science 'numpy and pandas in the sandbox, beside the native ones'
+part mesh 6 mesh test_files interpreter/test_{numpy,pandas}.py pools/arrays_suite.py
+part numpy 8 'package_suite !tests/e2e/interpreter/numpy_failures.txt' test_package numpy
+part pandas 6 package_suite test_package pandas
+part speed 2 'mesh !bench/peers/' compare_speed bench/peers/numpy_speed.py
 
-# test_toolchain SUITE...
-test_toolchain() {
-  local files=("${@/#/$root/tests/e2e/toolchain/}")
-  build release vcpd vcp vcp-node
-  "$root/clients/toolchain/libraries/build"
-  run_pytest "$python" "${files[@]/%/_suite.py}"
-}
+step scipy 'Python 3.13, SciPy and scikit-learn in the sandbox, with their own test suites'
+part pins 1 'package_suite with_pytest !clients/python/src/ !tests/e2e/interpreter/' \
+  test_files interpreter/pins_suite.py
+part mesh 12 mesh test_files interpreter/test_{python313,scipy,sklearn}.py
+part guide 10 'guide !docs/guides/scipy.md' test_files docs/scipy_guide_suite.py
+part objects 15 mesh test_scientific_objects science/{damage,mesh,objects}_suite.py
+shares 12 scipy 14 'package_suite !tests/e2e/interpreter/scipy_failures.txt' test_package scipy --part
+shares 4 sklearn 13 'package_suite !tests/e2e/interpreter/sklearn_failures.txt' test_package sklearn --part
+part speed 12 'mesh !bench/peers/' compare_speed bench/peers/scipy_speed.py
 
-generated_suites=(driver libc linking openmp order pointers torture vectors)
+# The step `slow` runs these with MinIO.
+step buckets 'Content in the buckets of SeaweedFS and Garage'
+part seaweedfs 3 mesh test_files buckets --s3=seaweedfs
+part garage 3 mesh test_files buckets --s3=garage
 
-step_vcp-build() {
-  test_toolchain build exec sweep tuning "${generated_suites[@]}"
-}
+step surviving 'Tasks with checkpoints on nodes that are killed, stopped and drained'
+part - 1 mesh test_files checkpoints/test_surviving.py
 
-step_comparisons() {
-  VCP_TEST_EXHAUSTIVE=1 test_toolchain "${generated_suites[@]}"
-}
+step toolchain 'C++ with exceptions, and Lua with setjmp'
+part - 3 'vcp_build clients/toolchain/ !examples/lua/' test_files toolchain/toolchain_suite.py
 
-step_libraries() {
-  test_toolchain libraries
-}
+step programs 'Real programs from vcp-build, compared with their native builds'
+part comparisons 15 vcp_build test_toolchain vcp toolchain/real_suite.py
+part mesh 5 'guide !docs/guides/existing-programs.md' test_toolchain "$mesh_programs" toolchain/real_mesh_suite.py
 
-step_workflows() {
-  test_toolchain workflows
-}
+step comparisons 'All generated comparisons of vcp-build with GCC, glibc and the processor'
+shares 4 tests 12 vcp_build test_exhaustively "${generated[@]}"
 
-step_programs() {
-  test_toolchain real
-}
+step libraries 'GMP, GSL and bzip2 from vcp-build, with their own tests'
+part others 6 vcp_build test_toolchain vcp toolchain/libraries_suite.py -k='not test_a_library'
+part gmp 15 vcp_build test_toolchain vcp toolchain/libraries_suite.py -k='test_a_library and gmp'
+part gsl 15 vcp_build test_toolchain vcp toolchain/libraries_suite.py -k='test_a_library and not gmp'
 
-step_release() {
-  build release vcpd vcp vcp-node
-  "$root/scripts/release"
-  run_pytest "$python" "$root/tests/e2e/install/release_suite.py"
-  run_model_suites "$root/tests/e2e/models/tiny/arm_suite.py"
-}
+step workflows 'make, GNU parallel and Snakemake over vcp exec, compared with native runs'
+part - 3 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/workflows_suite.py
 
-# run_model_suites FILE...
-run_model_suites() {
-  local tools
-  tools=$(environment_with models "$root/tests/e2e/models/requirements.txt")
-  build release
-  run_pytest "$tools/bin/python" "$@"
-}
+step clusters 'Slurm, and the Helm chart on a Kubernetes API server'
+part - 3 'mesh !slurm' test_on_cluster clusters/{helm,slurm}_suite.py
 
-step_inference() {
-  build release
-  "$root/clients/inference/check"
-  run_model_suites "$root"/tests/e2e/models/{tiny,tiny/inputs,tiny/numbers,tiny/recordings}_suite.py
-}
+step conda "The unit tests with conda-forge's compiler and libraries, without systemd or WASI"
+part build 30 cpp with_conda true
+part units 10 'cpp !tests/e2e/harness/' with_conda test_conda_build
 
-step_models() {
-  run_model_suites "$root"/tests/e2e/models/{test_real_models,*_suite,operators/standard_suite}.py
-}
+step release 'The files of a release, on other systems'
+part build 15 tree build_release
+part files 7 tree test_release install/release_suite.py
+part arm 5 'plain unit_tests benchmarks' test_release_on_arm models/tiny/arm_suite.py
 
-step_learning() {
-  local tests=$root/tests/e2e/learning tools
-  : "${VCP_FLOWER:=$(checkout adap/flower fdef7afb1dca3030553be302366cfd285ed6632c)}"
-  [ -d "$VCP_FLOWER" ] || die "cannot get Flower's examples; VCP_FLOWER may name a checkout"
-  export VCP_FLOWER
-  tools=$(environment_with learning "$tests/requirements.txt")
-  build release vcpd
-  HF_HUB_OFFLINE=1 OMP_NUM_THREADS=1 run_pytest "$tools/bin/python" "$tests"/*_suite.py
-}
+step asan-api 'Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
+part manual 3 tree sanitized_api fuzz manual 1 1
+shares 3 tests 8 mesh sanitized_api fuzz others
 
-step_wheels() {
-  build release
-  run_pytest "$python" "$root"/tests/e2e/python/test_{real_packages,function_data,function_files,joblib}.py
-}
+step tsan-api 'Black-box tests with ThreadSanitizer'
+part manual 3 tree sanitized_api tsan manual 1 1
+shares 3 tests 8 mesh sanitized_api tsan others
 
-step_clusters() {
-  "$root/scripts/install-dependencies" --clusters
-  build release vcpd vcp vcp-node
-  local suite
-  # Each suite moves its process into a network of its own, from which it could download nothing.
-  for suite in "$root"/tests/e2e/clusters/{helm,slurm}_suite.py; do
-    run_pytest "$python" "$suite"
-  done
-}
-
-# sanitized_api PRESET
-sanitized_api() {
-  build "$1" vcpd vcp vcp-node vcp-load examples log_sample
-  build_interpreter
-  sanitized "$1" --label-regex api --label-exclude 'slow|durability|systemd|repeat'
-}
-
-step_asan-api() {
-  sanitized_api fuzz
-}
-
-step_tsan-api() {
-  sanitized_api tsan
-}
-
-step_pgo() {
-  "$root/scripts/build-pgo"
-  build pgo log_sample
-  build_interpreter
-  run_ctest pgo --label-regex api --label-exclude 'slow|systemd'
-}
+step pgo 'The profile-guided build'
+part build 35 programs build_pgo
+part manual 2 tree test_pgo manual 1 1
+shares 2 tests 10 mesh test_pgo others

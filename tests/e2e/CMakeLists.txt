@@ -23,6 +23,10 @@ set(needs_postgresql authority_shared bucket_content
                      webhook_takeover witnesses_takeover)
 # These also run with AddressSanitizer and ThreadSanitizer.
 set(lifetimes abandoned_waits blobs modules stopping takeover waiting webhook_delivery webhooks)
+# These read the manual, or other files that no program contains. The others need not run again when
+# only such a file has changed.
+set(manual cmake contract inputs installed load_gate manual manual_runner manual_slow monitoring
+           other_systems quickstart reference scripts wheel)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd invited_services manual_operations)
 # These have their own step in scripts/test --long, and no ctest entry.
@@ -59,9 +63,13 @@ if(VCP_SANITIZED) # Sanitizers reserve terabytes, which no limit on memory allow
   list(REMOVE_ITEM subjects restricted)
 endif()
 
+if(NOT CMAKE_GENERATOR STREQUAL "Ninja") # It asks Ninja for the sources of the programs.
+  list(REMOVE_ITEM subjects inputs)
+endif()
+
 foreach(subject IN LISTS subjects)
   set(labels "")
-  foreach(label quick slow durability lifetimes)
+  foreach(label quick slow durability lifetimes manual)
     if(subject IN_LIST ${label})
       list(APPEND labels ${label})
     endif()

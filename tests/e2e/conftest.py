@@ -14,7 +14,7 @@ from harness.programs import NO_LOGIN, SHARING, Daemon, NodeAgent, Programs  # n
 from harness.postgresql.shared import Database  # noqa: E402
 from harness.tools.s3 import SERVERS  # noqa: E402
 
-pytest_plugins = ["harness.addresses", "harness.verdicts", "timing"]
+pytest_plugins = ["harness.addresses", "harness.verdicts", "timing", "unread"]
 
 os.environ.update(NO_LOGIN)  # for the Python package in this process and in its children
 
@@ -28,6 +28,16 @@ def pytest_addoption(parser):
     parser.addoption("--s3", choices=SERVERS, default="minio", help="the server of the buckets")
     parser.addoption("--kills", type=int, default=25, help="kills of the kill test")
     parser.addoption("--seed", type=int, default=None, help="seed of the kill and pair tests")
+    parser.addoption("--share", default="1/1", metavar="K/N",
+                     help="run the K-th of N disjoint shares of the tests")
+
+
+def pytest_collection_modifyitems(config, items):
+    number, count = map(int, config.getoption("--share").split("/"))
+    if not 1 <= number <= count:
+        raise pytest.UsageError("--share K/N needs 1 <= K <= N")
+    chosen = set(sorted(item.nodeid for item in items)[number - 1::count])
+    items[:] = [item for item in items if item.nodeid in chosen]
 
 
 @pytest.fixture(scope="session")

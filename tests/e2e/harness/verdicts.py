@@ -74,11 +74,11 @@ class Verdicts:
         if report.outcome == "rerun":
             self.retried.append(report)
         elif report.failed:
-            record_finding(report)
+            record_finding(f"{report.nodeid}\n{report.longreprtext}")
 
     def pytest_collectreport(self, report):
         if report.failed:
-            record_finding(report)
+            record_finding(f"{report.nodeid}\n{report.longreprtext}")
 
     def pytest_sessionfinish(self, session):
         if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self.skipped:
@@ -92,10 +92,10 @@ class Verdicts:
             terminalreporter.write_line(report.longreprtext)
 
 
-def record_finding(report):
+def record_finding(text):
     """Writes a failure to the directory VCP_FINDINGS immediately, in case the run is killed."""
     if directory := os.environ.get("VCP_FINDINGS"):
         os.makedirs(directory, exist_ok=True)
         descriptor, _ = tempfile.mkstemp(prefix="pytest-", suffix=".txt", dir=directory)
         with open(descriptor, "w", encoding="utf-8", errors="backslashreplace") as file:
-            file.write(f"{report.nodeid}\n{report.longreprtext}\n")
+            file.write(f"{text}\n")

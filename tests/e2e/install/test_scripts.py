@@ -13,33 +13,65 @@ SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 # `time_passes` advances the script's clock past its time limit, so that no test has to wait.
 STEPS = """
 plain_steps=(build) all_steps=(build first second) long_steps=(build) required_steps=(build)
-declare -A titles=([build]=Build [first]=First [second]=Second)
 trap 'SECONDS=99999' USR1
-time_passes() { kill -USR1 $$; }
-step_build() { %(build)s; }
-step_first() { %(first)s; }
-step_second() { echo 'the second step ran'; }
+step build Build
+part - 1 '' build_it
+step first First
+part - 2 'docs/ runner @tool/slurm' do_first
+step second Second
+%(second)s
 """
+COMMANDS = """
+time_passes() {
+  kill -USR1 $$
+}
+build_it() {
+  %(build)s
+}
+do_first() {
+  indirectly
+}
+indirectly() { %(first)s; }
+"""
+UNLESS_BROKEN = "test ! -e ../broken"
+SECOND = "part - 3 '' echo 'the second step ran'"
+UNREAD = "unread runner scripts/steps.sh scripts/testing/ '!*.c' !docs/read/"
+GIT = ["git", "-c", "user.name=test", "-c", "user.email=test@test.invalid"]
+
+
+def write(path, text=""):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+
+
+def write_program(path, commands):
+    write(path, f"#!/bin/sh\n{commands}\n")
+    path.chmod(0o755)
 
 
 @pytest.fixture
 def run_steps(tmp_path):
     scripts = tmp_path / "checkout/scripts"
-    scripts.mkdir(parents=True)
-    for name in ("test", "lib.sh"):
-        shutil.copy(SCRIPTS / name, scripts)
-    (scripts / "install-dependencies").symlink_to(shutil.which("true"))
+    (scripts / "testing").mkdir(parents=True)
+    for name in ("test", "lib.sh", "testing/inputs.sh", "testing/verdicts.sh"):
+        shutil.copy(SCRIPTS / name, scripts / name)
+    write_program(scripts / "install-dependencies", '[ "$1" != --list ] || echo compiler slurm')
+    for tool in ("dpkg-query", "go", "java", "node", "python3", "rustc"):  # These start slowly.
+        write_program(tmp_path / "bin" / tool, "")
     (scripts.parent / ".gitignore").write_text("/build/\n")
     subprocess.run(["git", "init", "--quiet", scripts.parent], check=True)
 
-    def run(first, *options, build="true", checkout="checkout"):
-        (tmp_path / checkout / "scripts/steps.sh").write_text(
-            STEPS % {"build": build, "first": first})
+    def run(first, *options, build="true", second=SECOND, unread=UNREAD, checkout="checkout"):
+        scripts = tmp_path / checkout / "scripts"
+        (scripts / "steps.sh").write_text(STEPS % {"second": second})
+        (scripts / "testing/commands.sh").write_text(COMMANDS % {"build": build, "first": first})
+        (scripts / "testing/unread.sh").write_text(unread)
         done = subprocess.run(
-            [tmp_path / checkout / "scripts/test", "--all", "--minutes", "75", *options],
-            env=os.environ | {"XDG_CACHE_HOME": str(tmp_path / "cache")},
+            [scripts / "test", "--all", "--minutes", "75", *options],
+            env=os.environ | {"XDG_CACHE_HOME": str(tmp_path / "cache"),
+                              "PATH": f"{tmp_path}/bin:{os.environ['PATH']}"},
             capture_output=True, text=True, timeout=120, check=False)
-        return done.returncode, done.stdout.splitlines()
+        return done.returncode, (done.stdout + done.stderr).splitlines()
 
     return run
 
@@ -99,14 +131,27 @@ def test_a_failure_withdraws_an_earlier_pass(run_steps, tmp_path):
     assert run_steps(step, "--again")[0] == run_steps(step)[0] == 1
 
 
-def test_a_pass_is_not_stored_if_a_file_changed_meanwhile(run_steps, tmp_path):
+@pytest.mark.parametrize("is_undone", [False, True])
+def test_a_pass_is_not_stored_if_a_file_changed_meanwhile(run_steps, tmp_path, is_undone):
     run_steps("touch $root/new")
-    (tmp_path / "checkout/new").unlink()
+    if is_undone:
+        (tmp_path / "checkout/new").unlink()
     assert "First" in titles("Passed", run_steps("touch $root/new")[1])
 
 
-def test_nothing_is_reused_without_git(run_steps, tmp_path):
+def test_a_pass_is_not_stored_if_a_file_was_changed_and_restored(run_steps, tmp_path):
+    write(tmp_path / "checkout/source", "wrong\n")
+    step = "sleep 0.1; echo right >source; echo wrong >source"
+    run_steps(step)
+    assert "First" in titles("Passed", run_steps(step)[1])
+
+
+@pytest.mark.parametrize("is_ignored_by_another", [False, True])
+def test_nothing_is_reused_without_git(run_steps, tmp_path, is_ignored_by_another):
     shutil.rmtree(tmp_path / "checkout/.git")
+    if is_ignored_by_another:
+        subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+        write(tmp_path / ".gitignore", "*")
     run_steps("true")
     assert titles("Passed", run_steps("true")[1]) == ["Build", "First", "Second"]
 
@@ -133,3 +178,155 @@ def test_the_last_verdict_is_shown_with_its_age(run_steps, tmp_path):
     assert shown() == ["build", "passed", "-", "2", "d", "2", "h"]
     run_steps("true", build="false")
     assert shown() == ["build", "failed", "-", "0", "d", "0", "h"]
+
+
+@pytest.mark.parametrize(("name", "is_read"), [
+    ("docs/page.md", False), ("docs/deep/page.md", False), ("docs/read/page.md", True),
+    ("docs/example.c", True), ("docs2/page.md", True), ("src/docs/größe 1.md", True)])
+def test_a_part_runs_again_only_for_a_file_that_it_reads(run_steps, tmp_path, name, is_read):
+    run_steps("true")
+    write(tmp_path / "checkout" / name)
+    assert titles("Reused", run_steps("true")[1]) == ([] if is_read else ["First"])
+
+
+def test_a_part_depends_on_its_own_commands_only(run_steps):
+    run_steps("true")
+    assert titles("Reused", run_steps("true", build=": other", second="part - 1 '' :")[1]) == [
+        "First"]
+    assert "First" in titles("Passed", run_steps(": other")[1])
+
+
+@pytest.mark.parametrize("definition", [
+    "wanted=%d\npart - 1 runner eval 'echo $wanted'", "export WANTED=%d\npart - 1 runner true",
+    "own() { echo %d; }\npart - 1 runner own"])
+def test_a_part_depends_on_what_its_table_defines_for_it(run_steps, definition):
+    run_steps("true", second=definition % 1)
+    assert "Second" in titles("Reused", run_steps("true", second=definition % 1)[1])
+    assert "Second" in titles("Passed", run_steps("true", second=definition % 2)[1])
+
+
+def test_only_the_part_that_gets_the_fuzzing_time_depends_on_it(run_steps):
+    second = "part - 1 '' echo $fuzz_seconds"
+    run_steps("true", second=second)
+    assert titles("Reused", run_steps("true", "--fuzz-seconds", "9", second=second)[1]) == ["First"]
+
+
+def test_a_part_depends_on_its_own_packages_and_on_what_they_need(run_steps, tmp_path):
+    def reused_with(libc, *more):
+        rows = [r"compiler\t1\t,absent | libc:any (>= 2) | other", rf"libc\t{libc}\t,", *more]
+        table = "".join(rf"installed\t{row}\n" for row in rows)
+        write_program(tmp_path / "bin/dpkg-query", f"printf '{table}'")
+        return titles("Reused", run_steps("true")[1])
+
+    reused_with(1)
+    assert reused_with(1, r"editor\t1\t,libc", r"other\t1\t,") == ["First", "Second"]
+    assert reused_with(1, r"slurm\t1\t,libc") == ["First"]
+    assert reused_with(2) == []
+
+
+def test_a_part_depends_on_tools_from_elsewhere(run_steps, tmp_path):
+    run_steps("true")
+    write_program(tmp_path / "bin/rustc", "echo rustc 9")
+    assert titles("Reused", run_steps("true")[1]) == []
+
+
+def test_a_pass_is_stored_if_the_part_has_installed_its_own_package(run_steps, tmp_path):
+    write_program(tmp_path / "bin/dpkg-query", f"cat {tmp_path}/packages || true")
+    step = rf"printf 'installed\tcompiler\t1\t,\n' >{tmp_path}/packages"
+    run_steps(step)
+    assert "First" in titles("Reused", run_steps(step)[1])
+
+
+def test_a_pass_with_skips_runs_again_once_their_reason_is_gone(run_steps, tmp_path):
+    step = "container_engine || echo 'Skipped: building the containers: no container engine'"
+    for engine in ("docker", "podman"):
+        write_program(tmp_path / "bin" / engine, "exit 1")
+    run_steps(step)
+    _, lines = run_steps(step)
+    assert "First" in titles("Reused", lines)
+    assert "Skipped: 1 (no container engine)" in lines
+    write_program(tmp_path / "bin/podman", "exit 0")
+    assert "it may no longer skip tests" in run_steps(step, "--list")[1][2]
+    assert "First" in titles("Passed", run_steps(step)[1])
+    write_program(tmp_path / "bin/podman", "exit 1")
+    assert "First" in titles("Reused", run_steps(step)[1])
+
+
+def test_a_pass_with_an_unknown_skip_is_never_reused(run_steps):
+    run_steps("echo 'Skipped: all: no time'")
+    assert titles("Reused", run_steps("echo 'Skipped: all: no time'")[1]) == ["Second"]
+
+
+def test_a_step_runs_all_its_parts_and_each_has_its_verdict(run_steps, tmp_path):
+    def run(*options):
+        second = f"part a 1 '' test -e {tmp_path}/mended; part b 1 '' echo 'b ran'"
+        return run_steps("true", *options, second=second)
+
+    status, lines = run("--step", "second")
+    assert status == 1 and "b ran" in lines
+    assert "Failed: Second: a (see build/results/second.a.log)" in lines
+    (tmp_path / "mended").touch()
+    status, lines = run()
+    assert status == 0 and "b ran" not in lines
+    assert titles("Passed", run("--step", "second.b")[1]) == ["Second:"]
+
+
+@pytest.fixture
+def since(run_steps, tmp_path):
+    """Commits a checkout, and returns a function that lists the causes of its parts."""
+    write(tmp_path / "checkout/docs/page.md")
+    write(tmp_path / "checkout/source", "text")
+    run_steps(UNLESS_BROKEN, "--help")
+    for command in (["add", "--all"], ["commit", "--quiet", "--no-gpg-sign", "--message=first"]):
+        subprocess.run([*GIT, *command], cwd=tmp_path / "checkout", check=True)
+
+    def causes(first=UNLESS_BROKEN, **changes):
+        status, lines = run_steps(first, "--since", "HEAD", "--list", **changes)
+        assert status == 0, lines
+        return {line.split()[0]: line.split(maxsplit=2)[2] for line in lines[1:-1]}
+
+    return causes
+
+
+def test_since_runs_only_what_differs_without_any_verdict(run_steps, since, tmp_path):
+    assert since() == {}
+    write(tmp_path / "checkout/docs/page.md", "changed")
+    _, lines = run_steps(UNLESS_BROKEN, "--since", "HEAD", "--list")
+    assert [line.split() for line in lines[1:]] == [
+        ["build", "1", "docs/page.md"], ["second", "3", "docs/page.md"],
+        "Parts to run: 2, in about 4 minutes".split()]
+    assert not (tmp_path / "cache").exists()
+    assert titles("Passed", run_steps(UNLESS_BROKEN, "--since", "HEAD")[1]) == ["Build", "Second"]
+    assert since()["second"] == "docs/page.md, but it has passed"
+
+
+@pytest.mark.parametrize(("change", "cause"), [
+    ("rm source", "source"), ("chmod +x source", "source"), ("touch new", "new"),
+    ("mv source docs", "source"), ("mv source target", "source and 1 more"),
+    ("echo more >>source && git add source", "source")])
+def test_since_sees_every_kind_of_change(since, tmp_path, change, cause):
+    subprocess.run(["sh", "-c", change], cwd=tmp_path / "checkout", check=True)
+    assert since()["first"] == cause
+
+
+def test_since_does_not_hide_a_failure_on_the_same_inputs(run_steps, since, tmp_path):
+    run_steps("false")
+    assert since() == {}
+    (tmp_path / "broken").touch()
+    run_steps(UNLESS_BROKEN)
+    assert since() == {"first": "it has failed on these inputs"}
+
+
+def test_since_sees_other_commands_new_parts_and_withdrawn_rules(since):
+    assert "first" not in since(build=": other")
+    assert since(": other")["first"] == "its commands"
+    assert since(second="part new 1 runner true")["second.new"] == "it is new"
+    assert since(unread=f"{UNREAD} !docs/page.md")["first"] == "docs/page.md"
+
+
+@pytest.mark.parametrize(("options", "said"), [
+    (["--since", "nowhere"], "no commit 'nowhere'"), (["--step", "third"], "no step 'third'"),
+    (["--step", "first.x"], "no part 'first.x'; that step has first")])
+def test_an_unknown_name_is_refused(run_steps, options, said):
+    status, [line] = run_steps("true", *options)
+    assert status == 1 and said in line

@@ -23,7 +23,7 @@ SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",
                                python record-privacy replaying secure-aggregation statistics
                                webhooks""")]
 
-# real_suite.py, test_real_models.py, test_real_packages.py and scipy_guide_suite.py: these
+# real_mesh_suite.py, clients_suite.py, test_real_packages.py and scipy_guide_suite.py: these
 # need clang 22, the inference program and its models, packages from PyPI, or large interpreters.
 LONG = _in("docs/guides", "existing-programs models python-packages scipy")
 

@@ -115,3 +115,19 @@ def test_a_failure_is_recorded_although_the_run_is_cut_off(run, findings):
     run("def test_it(): assert False, 'the reason'\ndef test_cut_off(): os._exit(0)")
     [text] = texts_in(findings)
     assert text.startswith("test_inner.py::test_it\n") and "the reason" in text
+
+
+@pytest.mark.parametrize(("use", "named"), [
+    ("ROOT.joinpath('docs/../LICENSE').read_text()", "LICENSE"),
+    ("subprocess.run(['cat', ROOT / 'LICENSE'])", "LICENSE"),
+    ("import harness.wait", "tests/e2e/harness/wait.py"),
+    ("ROOT.joinpath('README.md').read_text()", None)])
+def test_a_run_fails_if_it_uses_a_file_that_its_part_does_not_read(
+    run, findings, tmp_path, monkeypatch, use, named
+):
+    (tmp_path / "unread").write_text("LICENSE\ntests/e2e/harness/wait.py\n")
+    monkeypatch.setenv("VCP_UNREAD", str(tmp_path / "unread"))
+    source = f"import subprocess\nfrom unread import ROOT\ndef test_it(): {use}"
+    result = run(source, "-p", "unread")
+    assert result.ret == bool(named)
+    assert (f"the tests read {named}," in "".join(texts_in(findings))) == bool(named)

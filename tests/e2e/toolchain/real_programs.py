@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Real programs from Debian 12's source packages, built in the cache natively and with vcp-build.
 
-real_suite.py tests them, and bench/sandbox/programs.py measures them.
+The real_*suite.py files test them, and bench/sandbox/programs.py measures them.
 """
 
 import hashlib

@@ -1,0 +1,410 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash disable=SC2154
+# The commands of the parts in scripts/steps.sh. A part's key covers its arguments and the functions here
+# that it can reach.
+#
+# A command runs in the root of the checkout, and fails on a finding. Since it may be interrupted, it also
+# reports each finding immediately, either in a line that begins with "FAILED: " or in a file in the
+# directory $VCP_FINDINGS. Any part may run alone, so each builds what it needs.
+
+# --- Runners of tests
+
+# run_ctest PRESET OPTION...: prints a line for each test program, and the output of those that fail.
+run_ctest() {
+  local directory=$root/build/$1 status=0 at_once=$((jobs + 1))
+  # Black-box tests wait for half of their time, unless a sanitizer slows the programs down.
+  [ "$1" != release ] || at_once=$((2 * jobs))
+  shift
+  # Any other ctest in this directory would replace LastTest.log, so each part has its own report.
+  ctest --test-dir "$directory" --parallel "$at_once" --output-on-failure --no-tests=error \
+    --no-label-summary --output-junit "$VCP_REPORT" --test-output-size-passed 100000000 "$@" |
+    sed -uE '/^ +Start +[0-9]+: |^Internal ctest|^Test project/d
+      s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: (.*\*\*\*)/FAILED: \1/
+      s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: /  /' || status=$?
+  # ctest hides the output of programs that pass, and with it their skips, retries and totals.
+  awk '{ sub(/^\t*<system-out>/, "") }
+    /^(Skipped|Retried): / { print }
+    /^\[  PASSED  \] [0-9]+ test/ { passed += $4 }
+    match($0, /[0-9]+ passed.* in [0-9.]+s/) { passed += substr($0, RSTART) }
+    END { print "Test cases that passed: " passed + 0 }' "$VCP_REPORT"
+  return $status
+}
+
+# run_share PRESET NUMBER COUNT OPTION...: runs every COUNT-th of the tests that the options select.
+run_share() {
+  run_ctest "$1" --tests-information "$2,,$3" "${@:4}"
+}
+
+# run_either PRESET EXCLUDED_LABELS manual|others NUMBER COUNT [OPTION...]: runs a share of the tests that
+# read the manual, or of those that do not.
+run_either() {
+  local labels=(--label-exclude "$2|manual")
+  [ "$3" = others ] || labels=(--label-exclude "$2" --label-regex manual)
+  run_share "$1" "$4" "$5" "${labels[@]}" "${@:6}"
+}
+
+# sanitized COMMAND...: reports go to files, because a black-box test throws away the output of a program
+# that it ends early.
+sanitized() {
+  local common="log_path=$VCP_FINDINGS/report:halt_on_error=1"
+  # Wasmtime's trap handler allocates, which is safe: machine code holds no lock when it traps.
+  local tsan=second_deadlock_stack=1:report_signal_unsafe=0
+  ASAN_OPTIONS=$common:detect_stack_use_after_return=1 \
+    UBSAN_OPTIONS=$common:print_stacktrace=1 \
+    TSAN_OPTIONS=$common:$tsan:suppressions=$root/scripts/tsan.suppressions \
+    "$@"
+}
+
+# run_pytest PYTHON ARGUMENT...: runs black-box tests that ctest does not know. Each argument is an option,
+# or a pattern for paths below tests/e2e.
+run_pytest() {
+  local word words=()
+  for word in "${@:2}"; do
+    # shellcheck disable=SC2206
+    if [[ $word == -* ]]; then words+=("$word"); else words+=(tests/e2e/$word); fi
+  done
+  "$1" -B -m pytest -q "${words[@]}" --bin-dir "$root/build/release/bin"
+}
+
+# --- What tests need
+
+# from_interpreters FUNCTION: builds or installs a Python unless it is cached, and prints its path.
+from_interpreters() {
+  PYTHONPATH=$root/tests/e2e "$python" -B -c "from harness.tools.interpreters import $1; print($1())"
+}
+
+# On a slow machine, a test that had to build the interpreter would exceed its time limit.
+build_interpreter() {
+  from_interpreters python_interpreter >/dev/null
+}
+
+# checkout REPOSITORY COMMIT: fetches a commit from GitHub unless it is cached, and prints its
+# directory.
+checkout() {
+  local directory=$cache/suites/$2
+  if [ ! -d "$directory" ]; then
+    rm -rf "$directory.partial" && git init --quiet "$directory.partial" &&
+      git -C "$directory.partial" fetch --quiet --depth 1 "https://github.com/$1" "$2" &&
+      git -C "$directory.partial" checkout --quiet FETCH_HEAD &&
+      mv "$directory.partial" "$directory" || return
+  fi
+  printf '%s\n' "$directory"
+}
+
+find_wasi_suite() {
+  : "${VCP_WASI_SUITE:=$(checkout WebAssembly/wasi-testsuite 9f80ca35444cfd9e63100725615140a346652e6c)}"
+  [ -d "$VCP_WASI_SUITE" ] || die 'cannot get the WASI suite; VCP_WASI_SUITE may name a checkout'
+  export VCP_WASI_SUITE
+}
+
+find_core_suite() {
+  : "${VCP_WASM_SUITE:=$(checkout WebAssembly/testsuite 193e551ff22663995b1ac95dc62344133669e14b)}"
+  [ -d "$VCP_WASM_SUITE" ] || die 'cannot get the core suite; VCP_WASM_SUITE may name a checkout'
+  export VCP_WASM_SUITE
+}
+
+# install_environment DIRECTORY REQUIREMENTS: makes a virtual environment with those packages.
+install_environment() {
+  "$python" -m venv --system-site-packages "$1" &&
+    "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
+}
+
+# environment_with NAME REQUIREMENTS: prints the directory of a cached virtual environment.
+environment_with() {
+  local directory
+  directory=$cache/$1-$({ "$python" --version && cat "$2"; } | sha256sum | cut -c 1-16)
+  install_once "$directory" install_environment "$directory" "$2" >&2 && printf '%s\n' "$directory"
+}
+
+# build_once PART OUTPUT COMMAND...: for builds that would start over. It runs the command, unless the
+# output in this checkout was made from that part's present inputs.
+build_once() {
+  local stamp=$results/$1.built key
+  key=$(key_of "$1" "$inputs")
+  [ "$(sha256sum "$2" 2>&1) $key" != "$(cat "$stamp" 2>/dev/null)" ] || return 0
+  rm -f "$stamp"
+  "${@:3}"
+  [ "$key" != "$(key_of "$1" <(list_everything))" ] || echo "$(sha256sum "$2") $key" >"$stamp"
+}
+
+# --- The default build
+
+check_sources() {
+  scripts/check-sources
+  scripts/check-wasmtime
+}
+
+check_tidy() {
+  build fuzz build.ninja
+  scripts/check-tidy "$root/build/fuzz" "$cache/tidy" "$@"
+}
+
+compile_the_rest() {
+  build release benchmarks long_tests zk_peer_cases store_without_postgresql
+  build fuzz fuzz_targets
+}
+
+test_quickly() {
+  build release quick_tests
+  run_ctest release --label-regex quick
+}
+
+# test_api manual|others NUMBER COUNT
+test_api() {
+  build release
+  build_interpreter
+  run_either release 'quick|slow|systemd|repeat' "$@"
+}
+
+# test_slowly manual|others NUMBER COUNT
+test_slowly() {
+  build release
+  VCP_TESTS_SHARED_DIR=$(mktemp -d) && export VCP_TESTS_SHARED_DIR
+  trap 'rm -rf "$VCP_TESTS_SHARED_DIR"' EXIT
+  run_either release systemd "$@" --label-regex slow
+}
+
+test_repeats() {
+  build release
+  run_ctest release --label-regex repeat
+}
+
+# test_costly FOLDER [OPTION_OF_GREP...]
+test_costly() {
+  local files
+  build release
+  mapfile -t files < <(grep -rlF --include 'test_*.py' mark.costly "$@" | sort)
+  "$python" -m pytest -q -m costly "${files[@]}" --bin-dir "$root/build/release/bin"
+}
+
+test_files() {
+  build release
+  run_pytest "$python" "$@"
+}
+
+test_packages() {
+  build release
+  scripts/check-packages
+  run_ctest release --label-regex systemd
+}
+
+test_on_cluster() {
+  scripts/install-dependencies --clusters
+  build release vcpd vcp vcp-node
+  local suite
+  # Each suite moves its process into a network of its own, from which it could download nothing.
+  for suite in "$@"; do run_pytest "$python" "$suite"; done
+}
+
+count_instructions() {
+  build release vcpd vcp-load
+  "$python" bench/load/instructions.py --bin-dir "$root/build/release/bin" --check
+}
+
+# --- Other builds
+
+# sanitized_units PRESET TARGET LABEL NUMBER COUNT
+sanitized_units() {
+  build "$1" "$2"
+  sanitized run_share "$1" "$4" "$5" --label-regex "$3"
+}
+
+# sanitized_lifetimes PRESET
+sanitized_lifetimes() {
+  build "$1" vcpd vcp vcp-node
+  sanitized run_ctest "$1" --label-regex lifetimes
+}
+
+# sanitized_api PRESET manual|others NUMBER COUNT
+sanitized_api() {
+  build "$1" vcpd vcp vcp-node vcp-load examples log_sample
+  build_interpreter
+  sanitized run_either "$1" 'slow|durability|systemd|repeat' "${@:2}" --label-regex api
+}
+
+build_pgo() {
+  build_once pgo.build build/pgo/bin/vcpd scripts/build-pgo
+}
+
+# test_pgo manual|others NUMBER COUNT
+test_pgo() {
+  build_pgo
+  build pgo log_sample
+  build_interpreter
+  run_either pgo 'slow|systemd' "$@" --label-regex api
+}
+
+build_plainly() {
+  local directory=$root/build/plain
+  cmake -S "$root" -B "$directory" -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
+    -DVCP_WITH_POSTGRESQL=OFF -DVCP_WITH_SYSTEMD=OFF -DVCP_WITH_TCMALLOC=OFF
+  cmake --build "$directory" --parallel "$jobs"
+  "$python" bench/load/smoke.py --bin-dir "$directory/bin"
+}
+
+# with_conda COMMAND: builds with conda-forge's tools, and passes the build's name to the command.
+with_conda() {
+  local packages=$root/cmake/environment.yml name
+  if ! command -v micromamba >/dev/null; then
+    echo 'Skipped: the build with conda-forge: no micromamba'
+    return
+  fi
+  # The build folder has this name too, because CMake keeps to the tools that it found first.
+  name=conda-$(sha256sum <"$packages" | cut -c 1-16)
+  export CONDA_PREFIX=$cache/$name PATH=$cache/$name/bin:$PATH
+  install_once "$CONDA_PREFIX" micromamba create --quiet --yes --prefix "$CONDA_PREFIX" --file "$packages"
+  # -Og compiles much sooner than the default.
+  cmake -S "$root" --preset conda -B "$root/build/$name" -DCMAKE_BUILD_TYPE=None -DCMAKE_CXX_FLAGS=-Og \
+    -DWASM_CLANG=OFF -DWASM_CLANGXX=OFF
+  build "$name"
+  "$1" "$name"
+}
+
+test_conda_build() {
+  run_ctest "$1" --label-regex unit --exclude-regex more_seeds
+  "$python" bench/load/smoke.py --bin-dir "$root/build/$1/bin"
+}
+
+build_release() {
+  build_once release.build build/dist/SHA256SUMS scripts/release
+}
+
+test_release() {
+  build release vcpd vcp vcp-node
+  build_release
+  run_pytest "$python" "$@"
+}
+
+test_release_on_arm() {
+  build_release
+  test_models vcp "$@"
+}
+
+# --- The sandbox
+
+test_wasi_programs() {
+  find_wasi_suite
+  build release long_tests vcpd vcp vcp-node
+  build/release/bin/test_wasi_suite --gtest_brief=1
+  run_pytest "$python" "$@"
+}
+
+test_core_suite() {
+  find_core_suite
+  build release long_tests
+  build/release/bin/test_wasm_suite --gtest_brief=1
+}
+
+# Runs the rewriting pass beside its oracle on the core suite, generated modules, CPython and Go.
+compare_with_oracle() {
+  local work=$root/build/oracle filter='*' interpreter
+  find_core_suite
+  build release long_tests
+  cargo build --quiet --locked --jobs "$jobs" --target-dir "$cache/smith" \
+    --manifest-path "$root/tests/lib/wasm/rewrite/smith/Cargo.toml"
+  "$cache/smith/debug/smith" "$work/smith" 1000
+  interpreter=$(from_interpreters python_interpreter)
+  if [[ $(go tool dist list) == *wasip1/wasm* ]]; then
+    "$root/examples/build" --go "$work"
+  else
+    echo 'Skipped: the Go example: no recent Go'
+    filter='-Runtimes.Go*'
+  fi
+  VCP_SMITH_MODULES=$work/smith VCP_PYTHON_WASM=$interpreter VCP_GO_PRIMES=$work/primes.wasm \
+    "$root/build/release/bin/test_rewrite_suite" --gtest_brief=1 --gtest_filter="$filter"
+}
+
+# test_tabs BROWSER FILE...
+test_tabs() {
+  find_wasi_suite
+  VCP_TEST_BROWSER=$1 test_files "${@:2}"
+}
+
+# test_toolchain 'TARGET...' ARGUMENT...
+test_toolchain() {
+  # shellcheck disable=SC2086
+  build release $1
+  clients/toolchain/libraries/build
+  run_pytest "$python" "${@:2}"
+}
+
+# test_exhaustively FILE... NUMBER COUNT
+test_exhaustively() {
+  VCP_TEST_EXHAUSTIVE=1 test_toolchain vcp "${@:1:$#-2}" --share="${*: -2:1}/${*: -1}"
+}
+
+# --- Python and models
+
+# test_package NAME OPTION...
+test_package() {
+  build release vcp
+  "$python" -B tests/e2e/interpreter/package_suite.py "$@" --bin-dir "$root/build/release/bin"
+}
+
+test_scientific_objects() {
+  local native
+  build release vcpd vcp vcp-node
+  native=$(from_interpreters native_science)
+  OMP_NUM_THREADS=1 run_pytest "$native" "$@"
+}
+
+check_inference() {
+  build release vcp
+  clients/inference/check
+}
+
+# test_models 'TARGET...' FILE...
+test_models() {
+  local tools
+  tools=$(environment_with models tests/e2e/models/requirements.txt)
+  # shellcheck disable=SC2086
+  build release $1
+  run_pytest "$tools/bin/python" "${@:2}"
+}
+
+test_learning() {
+  local tools
+  tools=$(environment_with learning "$root/tests/e2e/learning/requirements.txt")
+  build release vcpd
+  HF_HUB_OFFLINE=1 OMP_NUM_THREADS=1 run_pytest "$tools/bin/python" "$@"
+}
+
+test_with_flower() {
+  : "${VCP_FLOWER:=$(checkout adap/flower fdef7afb1dca3030553be302366cfd285ed6632c)}"
+  [ -d "$VCP_FLOWER" ] || die "cannot get Flower's examples; VCP_FLOWER may name a checkout"
+  export VCP_FLOWER
+  test_learning "$@"
+}
+
+# --- Peers
+
+compare_proofs() {
+  local peer
+  configure release
+  for peer in "$@"; do
+    say "  $peer"
+    if [ "$peer" = gnark ] && ! has_go_for tests/lib/zk/peers/gnark; then
+      echo 'Skipped: gnark: no recent Go'
+      continue
+    fi
+    tests/lib/zk/peers/run "$root/build/release" "$peer" 20
+  done
+}
+
+compare_calls() {
+  local peers interpreter
+  if ! unshare --map-root-user --net --pid --fork --mount-proc true; then
+    echo 'Skipped: Dask and Ray: no namespaces'
+    return
+  fi
+  peers=$(environment_with call-peers "$root/bench/peers/calls.txt")
+  build release vcpd vcp-node
+  interpreter=$(from_interpreters python_interpreter)
+  "$peers/bin/python" -B "$root/bench/peers/calls.py" --python "$interpreter"
+}
+
+# compare_speed SCRIPT
+compare_speed() {
+  build release vcpd vcp vcp-node
+  "$python" -B "$1" --bin-dir "$root/build/release/bin"
+}
