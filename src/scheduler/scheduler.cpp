@@ -49,7 +49,8 @@ struct Scheduler::Parts {
   Judge judge{settings, clock, nodes};
 
   Presence presence{settings, clock, nodes, polls};
-  Draws draws{{settings, clock, random, queues, nodes, presence}};
+  Accounts accounts{queues, nodes};
+  Draws draws{{settings, clock, random, queues, nodes, presence, accounts}};
   Credits credits{clock, nodes};
 
   Candidates candidates{{random, queues, nodes, polls, presence, draws}};
@@ -60,8 +61,8 @@ struct Scheduler::Parts {
   Stragglers stragglers{clock, nodes, sets, tasks};
   Lottery lottery{random, nodes, leases, draws, backlog};
 
-  Placement placement{
-      {queues, nodes, tasks, leases, planner, draws, candidates, gangs, backlog, dependencies}};
+  Placement placement{{queues, nodes, tasks, leases, planner, accounts, draws, candidates, gangs,
+                       backlog, dependencies}};
   Waits waits{{settings, clock, queues, tasks, nodes, polls, leases, presence, draws, gangs,
                backlog, dependencies}};
   Lifecycle lifecycle{{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,

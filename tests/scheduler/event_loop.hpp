@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "scheduler/mix.hpp"
 #include "scheduler/verification/invariants.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/scheduler/scheduler.hpp"
@@ -24,8 +25,8 @@ class EventLoop {
  protected:
   static constexpr Time kStart{Duration(1'700'000'000'000)};
 
-  explicit EventLoop(std::uint64_t seed, Settings settings = {})
-      : random_(seed), scheduler_(std::move(settings), random_) {}
+  explicit EventLoop(std::uint64_t seed, Settings settings = {}, Mix mix = {})
+      : random_(seed), scheduler_(std::move(settings), random_), mix_(mix), variation_(seed + 1) {}
 
   virtual void on_offers(std::size_t node, const std::vector<Offer>& offers) = 0;
   virtual void on_rerun(const TaskPtr& task) = 0;
@@ -42,6 +43,16 @@ class EventLoop {
 
   [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
   [[nodiscard]] Time now() const { return now_; }
+
+  /// Returns the task or the node with the differences of the mix.
+  [[nodiscard]] TaskSpec mixed(TaskSpec spec) {
+    mix_.vary(spec, variation_);
+    return spec;
+  }
+  [[nodiscard]] Registration mixed(Registration node) const {
+    node.slots = mix_.slots.value_or(node.slots);
+    return node;
+  }
 
   void after(Duration delay, std::function<void()> event) {
     events_.emplace(now_ + delay, std::move(event));
@@ -86,6 +97,8 @@ class EventLoop {
  private:
   SeededRandom random_;
   Scheduler scheduler_;
+  Mix mix_;
+  SeededRandom variation_;
   std::multimap<Time, std::function<void()>> events_;
   std::map<PollId, std::size_t> pollers_;
   Time now_ = kStart;

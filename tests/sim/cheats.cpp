@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <cstdio>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "scheduler/draws/cheating_mesh.hpp"
@@ -22,6 +24,8 @@ namespace day_mesh = vcp::sim::day_mesh;
 using vcp::Duration;
 using vcp::model::Verification;
 using vcp::model::VerificationMode;
+using vcp::scheduler::kMixes;
+using vcp::scheduler::Mix;
 
 /// Returns the sums of the figures over all seeds.
 Figures run(const Scenario& scenario, std::uint64_t seeds) {
@@ -48,16 +52,29 @@ double percent(auto part, std::uint64_t whole) {
 
 double percent_wrong(const Figures& figures) { return percent(figures.wrong, figures.completed); }
 
-void print_refereed(std::uint64_t seeds, std::uint32_t many) {
+/// Prints a cell with the mean of the runs' percentages, and its standard error. The tasks of one
+/// run share their nodes' records, so only whole runs are independent.
+void print_mean(const std::vector<double>& runs) {
+  const auto count = static_cast<double>(runs.size());
+  double mean = 0;
+  double squares = 0;
+  for (const double each : runs) mean += each / count;
+  for (const double each : runs) squares += (each - mean) * (each - mean);
+  std::printf(" %.2f", mean);
+  if (count > 1) std::printf(" ± %.2f", std::sqrt(squares / (count - 1) / count));
+  std::printf(" %% |");
+}
+
+void print_refereed(std::uint64_t seeds, std::uint32_t many, const Mix& mix) {
   std::printf(
       "| 10 of 100 nodes | their share of the work | wrong of the first 1,000 | at 30 %% load "
       "| at 70 %% load | wrong of %u | failed |\n|---|---|---|---|---|---|---|\n",
       many);
   for (const Cheats& cheats : kStrategies) {
-    const Figures first = run({.cheats = cheats}, seeds);
-    const Figures light = run({.cheats = cheats, .load = 0.3}, seeds);
-    const Figures heavy = run({.cheats = cheats, .load = 0.7}, seeds);
-    const Figures all = run({.cheats = cheats, .tasks = many}, 1);
+    const Figures first = run({.cheats = cheats, .mix = mix}, seeds);
+    const Figures light = run({.cheats = cheats, .load = 0.3, .mix = mix}, seeds);
+    const Figures heavy = run({.cheats = cheats, .load = 0.7, .mix = mix}, seeds);
+    const Figures all = run({.cheats = cheats, .tasks = many, .mix = mix}, 1);
     std::printf("| %s | %.1f %% | %.2f %% | %.2f %% | %.2f %% | %.3f %% | %u |\n",
                 std::string(cheats.name).c_str(),
                 percent(first.accepted_runs_of_colluders, first.accepted_runs),
@@ -66,7 +83,34 @@ void print_refereed(std::uint64_t seeds, std::uint32_t many) {
   }
 }
 
-void print_automatic(std::uint32_t many) {
+void print_mixed(std::uint64_t seeds) {
+  const Mix& sizes = *std::ranges::find(kMixes, 300, &Mix::sizes);
+  std::vector<std::pair<std::string_view, Scenario>> columns;
+  for (const Mix& mix : kMixes) columns.emplace_back(mix.name, Scenario{.mix = mix});
+  columns.emplace_back("sizes, for a minority", Scenario{.unsuitable_nodes = 150, .mix = sizes});
+  columns.emplace_back("sizes, beside a class of theirs",
+                       Scenario{.mix = sizes, .tasks_of_colluders = 200});
+  columns.emplace_back("sizes that suit ever fewer",
+                       Scenario{.honest = graded_machines(), .mix = sizes});
+  std::printf("| wrong of the first 1,000, 10 of 100 nodes |");
+  for (const auto& column : columns) std::printf(" %s |", std::string(column.first).c_str());
+  std::printf("\n|---|");
+  for (std::size_t i = 0; i < columns.size(); ++i) std::printf("---|");
+  for (const Cheats& cheats : kStrategies) {
+    std::printf("\n| %s |", std::string(cheats.name).c_str());
+    for (auto& [name, scenario] : columns) {
+      scenario.cheats = cheats;
+      std::vector<double> wrong;
+      wrong.reserve(seeds);
+      while (wrong.size() < seeds)
+        wrong.push_back(percent_wrong(Simulation(scenario, wrong.size()).run()));
+      print_mean(wrong);
+    }
+  }
+  std::puts("");
+}
+
+void print_automatic(std::uint32_t many, const Mix& mix) {
   std::puts(
       "| `max_wrong`, 2 of 200 nodes | worst strategy | wrong | the risk that `auto` stated "
       "|\n|---|---|---|---|");
@@ -79,7 +123,8 @@ void print_automatic(std::uint32_t many) {
           .colluders = 2,
           .cheats = cheats,
           .tasks = many,
-          .verification = {.mode = VerificationMode::automatic, .max_wrong = max_wrong}};
+          .verification = {.mode = VerificationMode::automatic, .max_wrong = max_wrong},
+          .mix = mix};
       scenario.cheats.workers = std::min(cheats.workers, 1U);
       const Figures each = run(scenario, 1);
       if (worst_cheats != nullptr && each.wrong <= worst.wrong) continue;
@@ -104,20 +149,23 @@ void print_cost(const char* name, Scenario scenario, std::uint64_t seeds) {
               percent(drawn.audits, 2 * drawn.completed), percent(drawn.redraws, drawn.completed));
 }
 
-void print_costs(std::uint64_t seeds, std::uint32_t many) {
+void print_costs(std::uint64_t seeds, std::uint32_t many, const Mix& mix) {
   std::puts(
       "| honest mesh | tasks | time / ideal | with one owner | throughput / ideal, once warm "
       "| runs for audits | drawn again |\n|---|---|---|---|---|---|---|");
-  print_cost("20 equal nodes, tasks of 0.1 s",
-             {.honest = std::vector<Machine>(20), .tasks = 600, .length = Duration(100)}, seeds);
-  print_cost("100 equal nodes", {.honest = std::vector<Machine>(100), .tasks = many}, 1);
+  print_cost(
+      "20 equal nodes, tasks of 0.1 s",
+      {.honest = std::vector<Machine>(20), .tasks = 600, .length = Duration(100), .mix = mix},
+      seeds);
+  print_cost("100 equal nodes", {.honest = std::vector<Machine>(100), .tasks = many, .mix = mix},
+             1);
   for (const std::uint32_t tasks : {many / 50, many / 10, many}) {
-    print_cost("20 tabs, 22 nodes of 1 to 64 threads", {.honest = mixed_machines(), .tasks = tasks},
-               1);
+    print_cost("20 tabs, 22 nodes of 1 to 64 threads",
+               {.honest = mixed_machines(), .tasks = tasks, .mix = mix}, 1);
   }
 }
 
-void print_refereed_days(std::uint32_t tasks) {
+void print_refereed_days(std::uint32_t tasks, const Mix& mix) {
   std::puts(
       "| tasks of a day, 10 of 100 nodes | an honest node stays | nodes per task | days | wrong "
       "| the guide's bound | failed |\n|---|---|---|---|---|---|---|");
@@ -126,7 +174,8 @@ void print_refereed_days(std::uint32_t tasks) {
       const day_mesh::Scenario scenario{.cheats = cheats,
                                         .stay = std::chrono::hours(hours),
                                         .tasks = tasks,
-                                        .verification = kRefereed};
+                                        .verification = kRefereed,
+                                        .mix = mix};
       const day_mesh::Figures all = day_mesh::simulate(scenario);
       const auto completed = static_cast<double>(all.completed);
       const double nodes = static_cast<double>(all.nodes) / completed;
@@ -139,26 +188,15 @@ void print_refereed_days(std::uint32_t tasks) {
   }
 }
 
-/// Prints a cell with the mean of the runs' percentages, and its standard error. The tasks of one
-/// run share their nodes' records, so only whole runs are independent.
-void print_mean(const std::vector<double>& runs) {
-  const auto count = static_cast<double>(runs.size());
-  double mean = 0;
-  double squares = 0;
-  for (const double each : runs) mean += each / count;
-  for (const double each : runs) squares += (each - mean) * (each - mean);
-  std::printf(" %.2f", mean);
-  if (count > 1) std::printf(" ± %.2f", std::sqrt(squares / (count - 1) / count));
-  std::printf(" %% |");
-}
-
 /// Measures one row of `print_refereed_days` closely. The guide's bound is taken for each task.
-void print_day_strategy(const day_mesh::Cheats& cheats, std::uint32_t tasks, std::uint64_t seeds) {
+void print_day_strategy(const day_mesh::Cheats& cheats, std::uint32_t tasks, std::uint64_t seeds,
+                        const Mix& mix) {
   std::vector<double> wrong;
   std::vector<double> shares;
   std::vector<double> bounds_by_nodes;
   std::vector<double> bounds_by_work;
-  day_mesh::Scenario scenario{.cheats = cheats, .tasks = tasks, .verification = kRefereed};
+  day_mesh::Scenario scenario{
+      .cheats = cheats, .tasks = tasks, .verification = kRefereed, .mix = mix};
   for (; scenario.seed < seeds; ++scenario.seed) {
     const day_mesh::Figures each = day_mesh::simulate(scenario);
     const auto bound = [&each](double share) {
@@ -177,7 +215,7 @@ void print_day_strategy(const day_mesh::Cheats& cheats, std::uint32_t tasks, std
   std::puts("");
 }
 
-void print_automatic_days(std::uint32_t tasks) {
+void print_automatic_days(std::uint32_t tasks, const Mix& mix) {
   std::puts(
       "| tasks of a day, 2 of 200 nodes | `max_wrong` | nodes per task | days | wrong "
       "| the risk that `auto` stated | failed |\n|---|---|---|---|---|---|---|");
@@ -188,7 +226,8 @@ void print_automatic_days(std::uint32_t tasks) {
            .colluders = 2,
            .cheats = cheats,
            .tasks = tasks,
-           .verification = {.mode = VerificationMode::automatic, .max_wrong = max_wrong}});
+           .verification = {.mode = VerificationMode::automatic, .max_wrong = max_wrong},
+           .mix = mix});
       const auto completed = static_cast<double>(all.completed);
       std::printf("| %s | %g %% | %.1f | %.1f | %.2f %% | %.2f %% | %u |\n",
                   std::string(cheats.name).c_str(), 100 * max_wrong,
@@ -200,7 +239,7 @@ void print_automatic_days(std::uint32_t tasks) {
 }
 
 /// The coordinator runs whole stretches, and gives second chances, only where nodes are scarce.
-void print_caught_nodes(std::uint32_t tasks) {
+void print_caught_nodes(std::uint32_t tasks, const Mix& mix) {
   std::puts(
       "| tasks of a day, 4 of 5 nodes | verification | days | wrong | failed "
       "|\n|---|---|---|---|---|");
@@ -211,7 +250,8 @@ void print_caught_nodes(std::uint32_t tasks) {
                                                         .colluders = 4,
                                                         .cheats = cheats,
                                                         .tasks = tasks,
-                                                        .verification = verification});
+                                                        .verification = verification,
+                                                        .mix = mix});
       std::printf("| %s | %s | %.1f | %.1f %% | %u |\n", std::string(cheats.name).c_str(),
                   verification.referee ? "refereed" : "recheck of 90 %",
                   all.days / static_cast<double>(all.completed), percent(all.wrong, all.completed),
@@ -221,7 +261,7 @@ void print_caught_nodes(std::uint32_t tasks) {
 }
 
 /// Returns false if a repair has made a right row wrong.
-bool print_repairs(std::uint64_t seeds) {
+bool print_repairs(std::uint64_t seeds, const Mix& mix) {
   constexpr std::uint32_t kRows = 5'000;
   std::puts(
       "| a deliberate lie wins the partners new draws, 8 of 20 nodes | suspect rows "
@@ -229,8 +269,10 @@ bool print_repairs(std::uint64_t seeds) {
       "| repairs that the coordinator ran |\n|---|---|---|---|---|---|");
   bool is_sound = true;
   for (const baited_mesh::Mode& mode : baited_mesh::kModes) {
-    const baited_mesh::Figures rerun = simulate(mode, baited_mesh::Remedy::rerun, kRows, seeds);
-    const baited_mesh::Figures repair = simulate(mode, baited_mesh::Remedy::repair, kRows, seeds);
+    const baited_mesh::Figures rerun =
+        simulate(mode, baited_mesh::Remedy::rerun, kRows, seeds, mix);
+    const baited_mesh::Figures repair =
+        simulate(mode, baited_mesh::Remedy::repair, kRows, seeds, mix);
     std::printf("| %s | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %.0f %% |\n",
                 std::string(mode.name).c_str(), repair.suspect, rerun.turned_wrong,
                 repair.turned_wrong, repair.not_replaced,
@@ -258,34 +300,43 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(20, 1'000'000))
       ->capture_default_str();
   app.add_option("--only", only, "print one table")
-      ->check(
-          CLI::IsMember({"refereed", "auto", "costs", "days", "auto-days", "caught", "repair"}));
+      ->check(CLI::IsMember(
+          {"refereed", "mixed", "auto", "costs", "days", "auto-days", "caught", "repair"}));
   std::string strategy;
   std::vector<std::string> strategies;
   for (const day_mesh::Cheats& cheats : day_mesh::kStrategies) strategies.emplace_back(cheats.name);
   app.add_option("--day-strategy", strategy, "measure only this row of `days`, with --seeds runs")
       ->check(CLI::IsMember(strategies))
       ->excludes("--only");
+  std::vector<std::string> mixes;
+  for (const Mix& each : kMixes) mixes.emplace_back(each.name);
+  std::string mix_name = mixes.front();
+  app.add_option("--mix", mix_name, "how the tasks differ, in all tables but `mixed`")
+      ->check(CLI::IsMember(mixes))
+      ->capture_default_str();
   CLI11_PARSE(app, argc, argv);
+  const Mix& mix = *std::ranges::find(kMixes, mix_name, &Mix::name);
 
   for (const day_mesh::Cheats& cheats : day_mesh::kStrategies) {
     if (cheats.name != strategy) continue;
-    print_day_strategy(cheats, days, seeds);
+    print_day_strategy(cheats, days, seeds, mix);
     return 0;
   }
-  if (only.empty() || only == "refereed") print_refereed(seeds, many);
+  if (only.empty() || only == "refereed") print_refereed(seeds, many, mix);
   if (only.empty()) std::puts("");
-  if (only.empty() || only == "auto") print_automatic(many);
+  if (only.empty() || only == "mixed") print_mixed(seeds);
   if (only.empty()) std::puts("");
-  if (only.empty() || only == "costs") print_costs(seeds, many);
+  if (only.empty() || only == "auto") print_automatic(many, mix);
   if (only.empty()) std::puts("");
-  if (only.empty() || only == "days") print_refereed_days(days);
+  if (only.empty() || only == "costs") print_costs(seeds, many, mix);
   if (only.empty()) std::puts("");
-  if (only.empty() || only == "auto-days") print_automatic_days(days);
+  if (only.empty() || only == "days") print_refereed_days(days, mix);
   if (only.empty()) std::puts("");
-  if (only.empty() || only == "caught") print_caught_nodes(days);
+  if (only.empty() || only == "auto-days") print_automatic_days(days, mix);
   if (only.empty()) std::puts("");
-  if ((only.empty() || only == "repair") && !print_repairs(seeds)) {
+  if (only.empty() || only == "caught") print_caught_nodes(days, mix);
+  if (only.empty()) std::puts("");
+  if ((only.empty() || only == "repair") && !print_repairs(seeds, mix)) {
     std::fputs("error: a repair has made a right row wrong\n", stderr);
     return 1;
   }

@@ -24,7 +24,7 @@ constexpr int kTypicalRunInertia = 15;
 }  // namespace
 
 void Credits::note_results(const TaskEntry& entry) {
-  Quorums* const quorums = entry.ticket.task_class.quorums.get();
+  const Quorums* const quorums = entry.ticket.task_class.quorums.get();
   if (quorums == nullptr) return;
   const Task& task = *entry.record;
   const auto is_accepted = [](const NodeResult& each) {
@@ -36,7 +36,7 @@ void Credits::note_results(const TaskEntry& entry) {
     return;
   }
   const Duration longest = std::ranges::max(accepted, {}, &NodeResult::took).took;
-  Duration& typical = quorums->typical_run;
+  Duration& typical = quorums->account->typical_run;
   typical = typical == Duration::zero()
                 ? longest
                 : (typical * kTypicalRunInertia + longest) / (kTypicalRunInertia + 1);
@@ -46,7 +46,7 @@ void Credits::note_results(const TaskEntry& entry) {
     if ((result.took + Duration(1)) * kMaxCreditedSpeedup < longest) continue;
     if (nodes_[*node].credit < 0) {
       nodes_.add_credit(*node, 1);
-    } else if (quorums->has_backlog) {
+    } else if (quorums->account->has_backlog) {
       earn(*node, *quorums);
     }
   }
@@ -54,34 +54,38 @@ void Credits::note_results(const TaskEntry& entry) {
 
 /// Credit is paid once half of the nodes have earned some. Otherwise colluders could raise their
 /// shares by confirming each other at once, over and over, before any honest run has ended.
-void Credits::earn(Handle node, Quorums& quorums) {
-  ++quorums.unpaid[node];
-  if (2 * quorums.unpaid.size() > quorums.pool.members().size()) pay(quorums);
+void Credits::earn(Handle node, const Quorums& quorums) {
+  ++quorums.account->unpaid[node];
+  if (2 * quorums.account->unpaid.size() > quorums.pool.members().size()) pay(quorums);
 }
 
 /// Credit earned in a class for a minority of the nodes counts only there. Otherwise a few nodes
 /// with a label of their own could confirm each other into the draws of all classes.
-void Credits::pay(Quorums& quorums) {
-  DrawPool& pool = quorums.pool;
-  const std::uint64_t online = nodes_.counts().nodes[std::to_underlying(NodeStatus::online)];
-  const bool is_local = 2 * pool.members().size() <= online;
-  std::uint64_t& earned = is_local ? quorums.earned : earned_;
-  for (const auto& [node, credit] : std::exchange(quorums.unpaid, {})) {
-    if (!pool.contains(node) || nodes_[node].is_on_probation()) continue;
-    earned += credit;
-    if (is_local) {
-      pool.local_credit(node) += credit;
-      nodes_.mark_stale(node);
-    } else {
+void Credits::pay(const Quorums& quorums) {
+  Account& account = *quorums.account;
+  for (const auto& [node, credit] : std::exchange(account.unpaid, {})) {
+    // The common account is also for nodes that this class does not suit.
+    const bool is_there = account.is_common ? nodes_.is_in_use(node) : quorums.pool.contains(node);
+    if (!is_there || nodes_[node].is_on_probation()) continue;
+    account.earned += credit;
+    if (account.is_common) {
       nodes_.add_credit(node, static_cast<std::int32_t>(credit));
+    } else {
+      account.local_credit[node] += credit;
+      nodes_.mark_stale(node);
     }
   }
-  const std::uint64_t nodes = is_local ? pool.members().size() : online;
-  if (earned < std::max(kHalveAfterPerNode * nodes, kHalveAfterPerOpenTask * quorums.open)) return;
-  earned = 0;
-  if (!is_local) return nodes_.halve_credit(/*only_debts=*/false);
-  for (const Handle member : pool.members()) {
-    pool.local_credit(member) /= 2;
+  const std::uint64_t nodes = account.is_common
+                                  ? nodes_.counts().nodes[std::to_underlying(NodeStatus::online)]
+                                  : quorums.pool.members().size();
+  if (account.earned <
+      std::max(kHalveAfterPerNode * nodes, kHalveAfterPerOpenTask * account.open)) {
+    return;
+  }
+  account.earned = 0;
+  if (account.is_common) return nodes_.halve_credit(/*only_debts=*/false);
+  for (const Handle member : quorums.pool.members()) {
+    account.local_credit[member] /= 2;
     nodes_.mark_stale(member);
   }
 }

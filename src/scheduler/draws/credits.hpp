@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <cstdint>
-
 #include "clock.hpp"
 #include "records/nodes.hpp"
 #include "records/tasks.hpp"
@@ -28,12 +26,11 @@ class Credits {
   void advance();
 
  private:
-  void earn(Handle node, Quorums& quorums);
-  void pay(Quorums& quorums);
+  void earn(Handle node, const Quorums& quorums);
+  void pay(const Quorums& quorums);
 
   const StepClock& clock_;
   Nodes& nodes_;
-  std::uint64_t earned_ = 0;  // Since all credit was last halved.
   Time next_relief_;
 };
 

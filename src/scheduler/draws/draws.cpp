@@ -17,10 +17,6 @@ constexpr std::size_t kSpareNodesOfSmallMesh = 2;
 /// After this many drawn nodes were given up, a task takes any node that is ready.
 constexpr std::uint32_t kMaxRedraws = 3;
 
-/// A node may hold this multiple of its part of the open tasks, and one more. The excess lets the
-/// share of a node grow to what it can do.
-constexpr double kOpenTasksPerShare = 1.5;
-
 /// However short the tasks are, a busy node may need this long to ask for the next one.
 constexpr Duration kShortestUsualWait{100};
 
@@ -33,15 +29,13 @@ constexpr Duration kMaxReviewInterval{5'000};
 
 void Draws::add_node(Handle node) {
   if (node >= lines_.size()) lines_.resize(node + 1);
+  parts_.accounts.add_node(node);
 }
 
 void Draws::remove_node(Handle node) {
   give_up(node);
   due_.erase(node);
-  for (TaskClass* const each : parts_.queues.with_quorums()) {
-    each->quorums->pool.erase(node);
-    each->quorums->pool.local_credit(node) = 0;
-  }
+  parts_.accounts.remove_node(node);
 }
 
 void Draws::update(Handle node, TaskClass& task_class, bool is_ready) {
@@ -49,7 +43,7 @@ void Draws::update(Handle node, TaskClass& task_class, bool is_ready) {
   DrawPool& pool = task_class.quorums->pool;
   if (parts_.presence.is_present(node) && has_memory(record, task_class.memory_mb) &&
       meets(record, task_class.ready.constraints())) {
-    pool.put(node, record, is_ready);
+    parts_.accounts.put(node, *task_class.quorums, is_ready);
     if (is_ready && !lines_[node].tasks.empty()) due_.insert(node);
   } else if (pool.contains(node)) {
     pool.erase(node);
@@ -74,18 +68,12 @@ std::optional<Handle> Draws::choose_first(const TaskClass& task_class) {
   const Quorums& quorums = *task_class.quorums;
   const ReadyNodes& ready = task_class.ready;
   const auto is_ready = [&ready](Handle node) { return ready.contains(node); };
-  const auto is_due = [&](Handle node) { return is_ready(node) && may_open(node, quorums); };
+  const auto is_due = [&](Handle node) {
+    return is_ready(node) && parts_.accounts.may_open(node, quorums);
+  };
   if (const auto node = quorums.pool.draw(parts_.random, ready.all(), is_due)) return node;
   if (!quorums.pool.is_mostly_ready()) return std::nullopt;
   return quorums.pool.draw(parts_.random, ready.all(), is_ready);
-}
-
-/// A task stays open until it ends, so answering at once or handing it back frees nothing.
-bool Draws::may_open(Handle node, const Quorums& quorums) const {
-  if (parts_.nodes[node].credit <= -2 * kCreditPerDrop) return false;
-  const std::uint32_t open = node < quorums.opened_by.size() ? quorums.opened_by[node] : 0;
-  return open <=
-         kOpenTasksPerShare * quorums.pool.part_of(node) * static_cast<double>(quorums.open);
 }
 
 std::optional<Handle> Draws::draw(const Task& task, const QueueKey& key) {
@@ -139,9 +127,10 @@ const std::vector<Handle>& Draws::draw_gang(const TaskEntry& gang,
 Draws::Wait Draws::begin_wait(const QueueKey& key) const {
   const Quorums& quorums = *key.task_class->quorums;
   const std::uint64_t turnover =
-      std::max<std::uint64_t>(quorums.open, quorums.pool.members().size());
+      std::max<std::uint64_t>(quorums.account->open, quorums.pool.members().size());
   return {.since = parts_.clock.now(),
-          .closed_limit = quorums.closed + 2 * turnover,
+          .account = quorums.account,
+          .closed_limit = quorums.account->closed + 2 * turnover,
           .excluded_owners = key.excluded_owners};
 }
 
@@ -232,13 +221,13 @@ bool Draws::is_overdue(const TaskEntry& entry, const Wait& wait, Time last_progr
   const Quorums& quorums = *entry.ticket.task_class.quorums;
   const Duration waited = parts_.clock.now() - wait.since;
   if (waited < parts_.settings.min_draw_wait) return false;
-  if (quorums.closed >= wait.closed_limit) return true;
+  if (wait.account->closed >= wait.closed_limit) return true;
   if (parts_.clock.now() - last_progress >= time_limit(*entry.record)) return true;
   // The fewer nodes are ready, the more a new draw would favour those that always are.
   const double ready = quorums.pool.weight(wait.excluded_owners).ready_part();
-  const Duration usual_wait = quorums.closed == 0
+  const Duration usual_wait = quorums.account->closed == 0
                                   ? parts_.settings.min_draw_wait
-                                  : std::max(2 * quorums.typical_run, kShortestUsualWait);
+                                  : std::max(2 * quorums.account->typical_run, kShortestUsualWait);
   return waited * (ready * ready * ready) >= usual_wait;
 }
 
@@ -276,9 +265,9 @@ void Draws::note_start(const TaskEntry& entry, Handle node) {
     state.wait.reset();
   }
   if (entry.record->started > 0) return;
+  state.account = quorums->account;
   state.first_node = node;
-  if (node >= quorums->opened_by.size()) quorums->opened_by.resize(node + 1);
-  ++quorums->opened_by[node];
+  parts_.accounts.open(node, *quorums);
   ++quorums->open;
 }
 
@@ -290,10 +279,9 @@ void Draws::forget(const TaskEntry& entry) {
   Quorums* const quorums = entry.ticket.task_class.quorums.get();
   if (quorums == nullptr) return;
   const auto state = tasks_.extract(entry.record->id);
-  if (!state || !state.mapped().first_node) return;
-  adjust(quorums->opened_by[*state.mapped().first_node], -1);
+  if (!state || !state.mapped().account) return;
+  parts_.accounts.close(state.mapped().first_node, *state.mapped().account);
   adjust(quorums->open, -1);
-  ++quorums->closed;
 }
 
 std::uint32_t Draws::redraws(const TaskId& id) const {

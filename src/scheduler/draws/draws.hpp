@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
+#include "accounts.hpp"
 #include "clock.hpp"
 #include "presence.hpp"
 #include "queues/queues.hpp"
@@ -36,6 +38,7 @@ class Draws {
     Queues& queues;
     Nodes& nodes;
     Presence& presence;
+    Accounts& accounts;
   };
   explicit Draws(const Parts& parts) : parts_(parts) {}
 
@@ -116,12 +119,14 @@ class Draws {
   struct Wait {
     std::vector<Handle> nodes = {};  ///< One, except for a gang.
     Time since = {};
-    std::uint64_t closed_limit = 0;  ///< It is overdue once its class has closed this many tasks.
+    std::shared_ptr<const Account> account;
+    std::uint64_t closed_limit = 0;  ///< It is overdue once the account has closed this many tasks.
     std::vector<std::string> excluded_owners = {};
   };
 
   struct State {
-    std::optional<Handle> first_node;
+    std::shared_ptr<Account> account;  ///< Where it counts as open, if it does.
+    Handle first_node = 0;
     std::optional<Wait> wait;
     std::uint32_t redraws = 0;
     bool is_in_line = false;
@@ -134,7 +139,6 @@ class Draws {
   };
 
   [[nodiscard]] const State* find(const TaskId& id) const;
-  [[nodiscard]] bool may_open(Handle node, const Quorums& quorums) const;
   [[nodiscard]] Wait begin_wait(const QueueKey& key) const;
   [[nodiscard]] bool is_overdue(const TaskEntry& entry, const Wait& wait, Time last_progress) const;
   [[nodiscard]] bool hold_quota(const TaskEntry& entry, State& state);

@@ -3,6 +3,10 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
+#include <string_view>
+
+#include "vcp/base/text/append.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -10,9 +14,11 @@ namespace {
 /// Shares are summed as integers, in this many units to one, so that the sums never drift.
 constexpr double kUnitsPerShare = 1'024;
 
+std::uint64_t hash_of(Handle handle) { return std::hash<std::string_view>()(object_bytes(handle)); }
+
 }  // namespace
 
-void DrawPool::put(Handle handle, const Node& node, bool is_ready) {
+void DrawPool::put(Handle handle, const Node& node, bool is_ready, std::uint32_t local_credit) {
   make_room(handle);
   Member& member = by_handle_[handle];
   if (contains(handle) && member.owner->first != node.registration.owner) erase(handle);
@@ -21,10 +27,10 @@ void DrawPool::put(Handle handle, const Node& node, bool is_ready) {
     member.position = static_cast<std::uint32_t>(members_.size());
     member.is_invited = node.registration.invited_with.has_value();
     members_.push_back(handle);
+    fingerprint_ += hash_of(handle);
     if (member.is_invited) ++invited_;
   }
-  if (node.credit < 0 || node.is_on_probation()) member.local_credit = 0;
-  const double share = node.share() + member.local_credit;
+  const double share = node.share() + local_credit;
   const auto units = static_cast<std::uint64_t>(std::max(share * kUnitsPerShare, 1.0));
   set_weight(handle, {.all = units, .ready = is_ready ? units : 0});
 }
@@ -38,6 +44,7 @@ void DrawPool::erase(Handle handle) {
   by_handle_[members_.back()].position = member.position;
   members_[member.position] = members_.back();
   members_.pop_back();
+  fingerprint_ -= hash_of(handle);
 }
 
 double DrawPool::part_of(Handle handle) const {

@@ -28,18 +28,16 @@ class DrawPool {
     }
   };
 
-  /// Adds the node, or updates its entry.
-  void put(Handle handle, const Node& node, bool is_ready);
+  /// Adds the node, or updates its entry. `local_credit` is added to its share.
+  void put(Handle handle, const Node& node, bool is_ready, std::uint32_t local_credit = 0);
   void erase(Handle handle);
-
-  /// Returns the credit that the node has in this pool only. A change takes effect with `put`.
-  [[nodiscard]] std::uint32_t& local_credit(Handle handle) {
-    make_room(handle);
-    return by_handle_[handle].local_credit;
-  }
 
   [[nodiscard]] bool contains(Handle handle) const { return share(handle) > 0; }
   [[nodiscard]] const std::vector<Handle>& members() const { return members_; }
+  [[nodiscard]] bool is_ready(Handle member) const { return by_handle_[member].weight.ready > 0; }
+
+  /// Returns a hash of the set of members.
+  [[nodiscard]] std::uint64_t fingerprint() const { return fingerprint_; }
 
   /// Returns whether one owner controls all nodes. An invitation may be passed on to anybody,
   /// so the nodes that came with one do not count as one party.
@@ -81,7 +79,6 @@ class DrawPool {
     Weight weight;  ///< Zero unless the node is a member.
     Owners::value_type* owner = nullptr;
     std::uint32_t position = 0;  ///< In `members_`.
-    std::uint32_t local_credit = 0;
     bool is_invited = false;
   };
 
@@ -98,6 +95,7 @@ class DrawPool {
   Owners owners_;
   Weight total_;
   std::size_t invited_ = 0;
+  std::uint64_t fingerprint_ = 0;
 };
 
 }  // namespace vcp::scheduler

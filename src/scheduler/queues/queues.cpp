@@ -11,7 +11,7 @@
 namespace vcp::scheduler {
 namespace {
 
-/// How many classes without pending tasks stay indexed, in case more such tasks arrive.
+/// How many idle classes stay indexed, in case more such tasks arrive.
 constexpr std::size_t kIdleClasses = 32;
 
 /// The search for idle classes visits about this many for each new one, so that it takes linear
@@ -49,6 +49,10 @@ std::string class_key(const TaskSpec& spec, Strategy strategy) {
   }
   for (const std::string& feature : wanted.features) add_text(key, feature);
   return key;
+}
+
+bool is_idle(const TaskClass* task_class) {
+  return task_class->pending == 0 && (!task_class->quorums || task_class->quorums->open == 0);
 }
 
 void use_content(Owner& owner, const TaskSpec& spec) {
@@ -111,15 +115,15 @@ TaskClass* Queues::take_unindexed() {
 void Queues::drop_idle_classes() {
   if (++indexed_since_sweep_ < indexed_.size() / kSweptPerNewClass) return;
   indexed_since_sweep_ = 0;
-  auto idle = static_cast<std::size_t>(std::ranges::count(indexed_, 0U, &TaskClass::pending));
+  auto idle = static_cast<std::size_t>(std::ranges::count_if(indexed_, is_idle));
   if (idle <= kIdleClasses) return;
   std::erase_if(indexed_, [&](TaskClass* each) {
-    if (each->pending > 0 || idle <= kIdleClasses / 2) return false;
+    if (!is_idle(each) || idle <= kIdleClasses / 2) return false;
     --idle;
     each->indexed = false;
     each->ready.clear();
     if (each->quorums) {
-      each->quorums->pool = DrawPool();
+      *each->quorums = Quorums();
       std::erase(with_quorums_, each);
     }
     if (each->tasks == 0) classes_.erase(each->key);

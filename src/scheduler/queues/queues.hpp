@@ -12,6 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "account.hpp"
 #include "draw_pool.hpp"
 #include "ready.hpp"
 #include "vcp/base/id_sequence.hpp"
@@ -44,17 +45,11 @@ struct QueueOrder {
          spec.verification.mode == VerificationMode::automatic;
 }
 
-/// The state that a class keeps if its tasks may need quorums. A task is open from its first
-/// lease until it ends.
+/// The state that a class keeps if its tasks may need quorums.
 struct Quorums {
-  DrawPool pool;                         ///< Valid while the class is indexed.
-  std::vector<std::uint32_t> opened_by;  ///< The open tasks, by the handle of their first node.
-  std::uint64_t open = 0;
-  std::uint64_t closed = 0;
-  std::map<Handle, std::uint32_t> unpaid;  ///< The credit that each node has earned in this round.
-  std::uint64_t earned = 0;                ///< The pool's local credit since that was last halved.
-  Duration typical_run{0};                 ///< A moving average over confirmed results.
-  bool has_backlog = false;                ///< The last placement ran out of nodes.
+  DrawPool pool;  ///< Valid while the class is indexed.
+  std::shared_ptr<Account> account = std::make_shared<Account>();
+  std::uint64_t open = 0;  ///< Its own open tasks, in whichever account.
 };
 
 /// Tasks with the same constraints, memory and strategy, which the same nodes can therefore run.
@@ -164,7 +159,8 @@ class Queues {
   /// Adds `tasks` placements to the owner's usage at the given priority.
   void charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks);
 
-  /// Returns the classes that track ready nodes: all with pending tasks, and a few idle ones.
+  /// Returns the classes that track ready nodes: all with pending tasks or open quorums, and a
+  /// few idle ones.
   [[nodiscard]] const std::vector<TaskClass*>& indexed() const { return indexed_; }
 
   /// Returns those of the `indexed` classes that have `quorums`.

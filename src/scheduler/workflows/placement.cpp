@@ -26,14 +26,12 @@ void Placement::place() {
   parts_.candidates.refresh();
   while (TaskEntry* const entry = parts_.draws.take_undrawn()) parts_.backlog.enqueue(*entry);
   parts_.candidates.index_new_classes();
+  parts_.accounts.assign();
   serve_reservations();
   parts_.candidates.refresh();
   serve_lines();
   serve_queues();
-  for (TaskClass* const each : parts_.queues.with_quorums()) {
-    Quorums& quorums = *each->quorums;
-    quorums.has_backlog = !each->heads.empty() && !quorums.pool.is_mostly_ready();
-  }
+  parts_.accounts.note_backlogs();
 }
 
 void Placement::serve_reservations() {

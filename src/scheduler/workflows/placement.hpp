@@ -25,6 +25,7 @@ class Placement {
     Tasks& tasks;
     Leases& leases;
     Planner& planner;
+    Accounts& accounts;
     Draws& draws;
     Candidates& candidates;
     Gangs& gangs;

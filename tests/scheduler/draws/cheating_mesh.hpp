@@ -87,6 +87,7 @@ inline const Verification kRefereed{
 struct Machine {
   std::uint32_t threads = 1;
   double slowness = 1;
+  double memory_gb = 256;
 };
 
 struct Scenario {
@@ -99,6 +100,10 @@ struct Scenario {
   Verification verification = kRefereed;
   bool has_one_owner = false;
   std::uint32_t unsuitable_nodes = 0;  ///< These are online, and too small for the tasks.
+  Mix mix = {};
+
+  /// Further tasks that suit only the colluders, who keep them open throughout.
+  std::uint32_t tasks_of_colluders = 0;
 };
 
 struct Figures {
@@ -124,16 +129,27 @@ inline std::vector<Machine> mixed_machines() {
   return machines;
 }
 
+/// Returns 90 machines, of which ever fewer suit the larger of a mix's 300 sizes.
+inline std::vector<Machine> graded_machines() {
+  std::vector<Machine> machines(90);
+  for (std::size_t i = 0; i < machines.size(); ++i) {
+    machines[i].memory_gb = (256 + (5.0 * static_cast<double>(i))) / 1'024;
+  }
+  return machines;
+}
+
 class Simulation final : EventLoop {
  public:
   Simulation(Scenario scenario, std::uint64_t seed)
-      : EventLoop(seed), scenario_(std::move(scenario)), chance_(~seed) {}
+      : EventLoop(seed, {}, scenario.mix), scenario_(std::move(scenario)), chance_(~seed) {}
 
   [[nodiscard]] Figures run() {
     double threads = scenario_.colluders;
     for (const Machine& machine : scenario_.honest) {
       processors_.push_back({.free = machine.threads, .slowness = machine.slowness});
-      join({.processors = processors_.size() - 1, .threads = machine.threads});
+      join({.processors = processors_.size() - 1,
+            .threads = machine.threads,
+            .memory_gb = machine.memory_gb});
       threads += machine.threads / machine.slowness;
     }
     for (std::uint32_t i = 0; i < scenario_.unsuitable_nodes; ++i) join({.memory_gb = 0});
@@ -146,6 +162,9 @@ class Simulation final : EventLoop {
     processors_.push_back({.free = Settings().coordinator_threads});
     seconds_per_task_ = 2 * seconds(scenario_.length) / threads;
     figures_.ideal_seconds = scenario_.tasks * seconds_per_task_;
+    after(Duration(500), [this] {
+      for (std::uint32_t i = 0; i < scenario_.tasks_of_colluders; ++i) submit_for_colluders();
+    });
     after(Duration(1'000), [this] { submit(); });
     beat();
     while (ended_ < scenario_.tasks &&
@@ -221,7 +240,7 @@ class Simulation final : EventLoop {
       spec.verification = scenario_.verification;
       spec.requirements.max_execution_time_sec =
           static_cast<std::uint32_t>(std::ceil(kTimeLimitInLengths * seconds(scenario_.length)));
-      const TaskId id = scheduler().submit(now(), std::move(spec)).value()->id;
+      const TaskId id = scheduler().submit(now(), mixed(std::move(spec))).value()->id;
       lengths_[id] =
           std::chrono::round<Duration>(scenario_.length * (0.75 + chance_.uniform() / 2));
       ++submitted_;
@@ -231,6 +250,14 @@ class Simulation final : EventLoop {
         scenario_.load == 0 ? seconds(scenario_.length)
                             : -std::log(1 - chance_.uniform()) * seconds_per_task_ / scenario_.load;
     after(Duration(std::llround(pause * 1'000)), [this] { submit(); });
+  }
+
+  void submit_for_colluders() {
+    TaskSpec spec;
+    spec.verification = scenario_.verification;
+    spec.requirements.constraints = Constraints{.require_gpu = true};
+    spec.requirements.max_execution_time_sec = kMaxPlainSeconds;
+    static_cast<void>(scheduler().submit(now(), std::move(spec)).value());
   }
 
   void on_rerun(const TaskPtr& task) override {
@@ -277,15 +304,17 @@ class Simulation final : EventLoop {
     node.owner = scenario_.has_one_owner ? "default" : person;
     node.joined_with.emplace();
     std::ranges::copy(person, node.joined_with->bytes.begin());
-    node.capabilities = {
-        .bandwidth_mbps = 100, .cpu_cores = peer.threads, .memory_gb = peer.memory_gb};
+    node.capabilities = {.bandwidth_mbps = 100,
+                         .cpu_cores = peer.threads,
+                         .memory_gb = peer.memory_gb,
+                         .gpu_available = peer.colluder > 0};
     node.slots = node.threads = peer.threads;
     node.ephemeral = peer.colluder > 0 && scenario_.cheats.is_ephemeral;
     if (scenario_.cheats.life_sec) {
       node.host = "big";
       node.life_sec = peer.colluder > 0 ? scenario_.cheats.life_sec : kHonestLifeSec;
     }
-    return node;
+    return mixed(std::move(node));
   }
 
   void join(Peer peer) {
@@ -295,17 +324,24 @@ class Simulation final : EventLoop {
     poll(index);
   }
 
+  /// The tasks are too long for prefetching, so only greedy colluders use their further slots.
+  [[nodiscard]] std::uint32_t leases_wanted(const Peer& peer) const {
+    const bool is_greedy = peer.colluder > 0 && peer.threads > 1;
+    const std::uint32_t most =
+        is_greedy ? scenario_.mix.slots.value_or(peer.threads) : peer.threads;
+    return most - std::min(most, static_cast<std::uint32_t>(peer.leases.size()));
+  }
+
   void poll(std::size_t index) {
     Peer& peer = peers_[index];
-    if (peer.is_polling || peer.is_gone || peer.leases.size() >= peer.threads) return;
+    if (peer.is_polling || peer.is_gone || leases_wanted(peer) == 0) return;
     peer.is_polling = true;
     const Duration beat = scenario_.length / 4;
     const bool waits = peer.colluder > 0 && scenario_.cheats.poll_together;
     after(waits ? beat - (now() - kStart) % beat : kRoundTrip, [this, index] {
       const Peer& asking = peers_[index];
       if (asking.is_gone) return;
-      const auto wanted = static_cast<std::uint32_t>(asking.threads - asking.leases.size());
-      open_poll(index, wanted, std::chrono::hours(1));
+      open_poll(index, leases_wanted(asking), std::chrono::hours(1));
     });
   }
 
@@ -367,6 +403,7 @@ class Simulation final : EventLoop {
   void scheme(std::size_t peer, const Offer& offer) {
     const Cheats& cheats = scenario_.cheats;
     if (!holds(peer, offer)) return;
+    if (offer.task->spec->requirements.constraints->require_gpu) return;
     if (lied_about_.contains(offer.task->id)) return lie(peer, offer);
     if (!is_ready_to_lie(peer)) return work(peer, offer);
     if (cheats.rename_after_probation && scheduler().find_node(name(peer))->contradicted() > 0) {

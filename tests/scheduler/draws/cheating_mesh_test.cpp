@@ -23,6 +23,28 @@ TEST(CheatingMesh, NoStrategyWinsMuchMoreThanFairDrawsAllow) {
   }
 }
 
+TEST(CheatingMesh, DividingTheTasksIntoClassesGainsCheatsNothing) {
+  const Cheats greedy{.name = "", .alone = Alone::lies, .declared_threads = 64};
+  for (const Mix& mix : kMixes) {
+    const Scenario common{.cheats = greedy, .tasks = 500, .mix = mix};
+    Scenario rare = common;
+    rare.unsuitable_nodes = 100;
+    rare.tasks_of_colluders = 200;
+    EXPECT_LE(Simulation(common, 1).run().wrong, 5U) << mix.name;
+    EXPECT_LE(Simulation(rare, 1).run().wrong, 5U) << mix.name;
+  }
+}
+
+TEST(CheatingMesh, DividingTheTasksIntoClassesCostsAnHonestMeshNothing) {
+  for (const std::uint32_t unsuitable : {0U, 50U}) {
+    Scenario scenario{
+        .honest = mixed_machines(), .colluders = 0, .tasks = 1'500, .unsuitable_nodes = unsuitable};
+    const double uniform = Simulation(scenario, 1).run().seconds;
+    scenario.mix = {.sizes = 100};
+    EXPECT_LE(Simulation(scenario, 1).run().seconds, 1.1 * uniform) << unsuitable;
+  }
+}
+
 TEST(CheatingMesh, BeingAlwaysIdleInAQuietMeshRaisesNoShare) {
   const Cheats eager{.name = "", .declared_threads = 64, .honest_first = UINT32_MAX};
   const Figures figures = Simulation({.cheats = eager, .tasks = 3'000, .load = 0.3}, 1).run();

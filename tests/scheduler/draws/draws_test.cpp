@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -107,7 +108,31 @@ TEST_F(BusyMesh, IdleNodesWithManyThreadsCannotTakeTheBacklog) {
   }
   std::size_t leases = 0;
   for (int round = 0; round < 10; ++round) leases += ask_eagerly().size();
-  EXPECT_LE(leases, 3 * names_of(Strategy{}).size());
+  EXPECT_LE(leases, 3U);
+}
+
+TEST_F(BusyMesh, NorCanTheyIfEachTaskSuitsOtherNodes) {
+  for (int i = 0; i < 3 * kNodes; ++i) {
+    Registration node;
+    node.id.value = node.owner = name(i);
+    node.capabilities = {.bandwidth_mbps = i + 1.0, .cpu_cores = 1, .memory_gb = 256};
+    ASSERT_TRUE(mesh_.scheduler().register_node(mesh_.now(), std::move(node), false).has_value());
+    mesh_.submit();
+    ASSERT_EQ(mesh_.lease(name(i)).size(), 1U);
+  }
+  add_eager_nodes();
+  for (int suitable = 10; suitable < 28; ++suitable) {
+    TaskSpec spec;
+    spec.verification = {.mode = VerificationMode::quorum, .adaptive = false, .referee = true};
+    spec.requirements.constraints =
+        Constraints{.min_bandwidth_mbps = (3.0 * kNodes) + 1 - suitable};
+    mesh_.submit(std::move(spec));
+  }
+  std::set<TaskId> opened;
+  for (int round = 0; round < 10; ++round) {
+    for (const Offer& offer : ask_eagerly()) opened.insert(offer.task->id);
+  }
+  EXPECT_EQ(opened.size(), 2U);
 }
 
 TEST_F(BusyMesh, TheDrawnNodeGetsItsReplicaBeforeOtherWork) {

@@ -53,13 +53,16 @@ struct Figures {
 class Simulation final : EventLoop {
  public:
   /// Adds what happens to `figures`.
-  Simulation(std::uint64_t seed, Figures& figures) : EventLoop(seed), figures_(figures) {}
+  Simulation(std::uint64_t seed, const Mix& mix, Figures& figures)
+      : EventLoop(seed, {}, mix), figures_(figures) {}
 
   void run(const Verification& verification, Remedy remedy, std::uint32_t rows) {
     for (std::size_t peer = 0; peer < kNodes; ++peer) join(peer);
     TaskSpec spec;
     spec.verification = verification;
-    const std::vector<Task> job = play(std::vector<TaskSpec>(rows, spec));
+    std::vector<TaskSpec> specs;
+    while (specs.size() < rows) specs.push_back(mixed(spec));
+    const std::vector<Task> job = play(std::move(specs));
 
     phase_ = Phase::baiting;
     spec.verification = {.mode = VerificationMode::recheck};
@@ -147,7 +150,7 @@ class Simulation final : EventLoop {
     node.owner = node.id.value;
     node.capabilities = {.bandwidth_mbps = 100, .cpu_cores = 1, .memory_gb = 16};
     node.features.assign(model::kFeatures.begin(), model::kFeatures.end());
-    static_cast<void>(scheduler().register_node(now(), std::move(node), false).value());
+    static_cast<void>(scheduler().register_node(now(), mixed(std::move(node)), false).value());
   }
 
   void act(std::size_t index) {
@@ -185,10 +188,11 @@ class Simulation final : EventLoop {
 };
 
 /// Returns the sums of the figures over all seeds.
-inline Figures simulate(const Mode& mode, Remedy remedy, std::uint32_t rows, std::uint64_t seeds) {
+inline Figures simulate(const Mode& mode, Remedy remedy, std::uint32_t rows, std::uint64_t seeds,
+                        const Mix& mix = {}) {
   Figures figures;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
-    Simulation(seed, figures).run(mode.verification, remedy, rows);
+    Simulation(seed, mix, figures).run(mode.verification, remedy, rows);
   }
   return figures;
 }

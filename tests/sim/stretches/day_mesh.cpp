@@ -55,7 +55,7 @@ Duration time_of(const Report& run) {
 class Mesh final : EventLoop {
  public:
   explicit Mesh(const Scenario& scenario)
-      : EventLoop((2 * scenario.seed) + 1, day_settings()),
+      : EventLoop((2 * scenario.seed) + 1, day_settings(), scenario.mix),
         scenario_(scenario),
         peers_(scenario.nodes) {}
 
@@ -89,7 +89,7 @@ class Mesh final : EventLoop {
     const Time limit = now() + (std::chrono::seconds(kMaxRunSeconds) * (1 + (tasks / at_once)));
     for (ended_ = submitted_ = 0; ended_ < tasks && now() < limit; tick()) {
       for (; submitted_ < std::min(tasks, ended_ + at_once); ++submitted_) {
-        static_cast<void>(scheduler().submit(now(), TaskSpec(spec)).value());
+        static_cast<void>(scheduler().submit(now(), mixed(spec)).value());
       }
     }
   }
@@ -134,14 +134,14 @@ class Mesh final : EventLoop {
 
   // --- All nodes
 
-  static Registration registration_of(std::size_t peer) {
+  [[nodiscard]] Registration registration_of(std::size_t peer) const {
     Registration node;
     node.id = name(peer);
     node.owner = node.id.value;
     node.capabilities = {.bandwidth_mbps = 100, .cpu_cores = 1, .memory_gb = 16};
     node.engine = "sim/x86_64/rules-1";
     node.features.assign(kFeatures.begin(), kFeatures.end());
-    return node;
+    return mixed(std::move(node));
   }
 
   void join(std::size_t peer, bool again) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "scheduler/mix.hpp"
 #include "vcp/model/verification.hpp"
 
 /// Runs tasks of a day with checkpoints through the real scheduler. Honest nodes come and go, and
@@ -68,6 +69,7 @@ struct Scenario {
   std::uint32_t tasks = 1'000;
   model::Verification verification = {};
   std::uint64_t seed = 0;
+  scheduler::Mix mix = {};
 };
 
 struct Figures {
