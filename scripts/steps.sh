@@ -35,7 +35,7 @@ step quick "Unit tests, the simulation, and each feature's main path"
 part - 3 tree test_quickly
 
 step api 'Most other black-box tests'
-part manual 3 tree test_api manual 1 1
+part manual 2 tree test_api manual 1 1
 shares 2 tests 6 'mesh !unit_tests' test_api others
 
 # The fuzz targets have these sanitizers too, so one build serves both.
@@ -72,8 +72,8 @@ step package 'Packages and systemd'
 part - 6 tree test_packages
 
 step inference 'The inference program'
-part units 5 'sandbox toolchain interpreters' check_inference
-part tiny 8 'model_suite with_tab' test_models 'vcp tab_core' models/{tiny,tiny/{inputs,numbers,recordings}}_suite.py
+part units 3 'sandbox toolchain interpreters' check_inference
+part tiny 4 'model_suite with_tab' test_models 'vcp tab_core' models/{tiny,tiny/{inputs,numbers,recordings}}_suite.py
 
 step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
 generated=(toolchain/{driver,libc,linking,openmp,order,pointers,torture,vectors}_suite.py)
@@ -118,7 +118,7 @@ part text 6 model_suite test_models vcp models/text_suite.py
 part tensors 2 model_suite test_models vcp models/{tensors,weights}_suite.py
 part operators 2 'model_suite with_tab' test_models 'vcp tab_core' models/operators/standard_suite.py
 part mesh 8 'mesh !clients/inference/' test_models "$mesh_programs" models/test_real_models.py
-part clients 8 'guide !docs/guides/models.md' test_models all models/clients_suite.py
+part clients 7 'guide !docs/guides/models.md' test_models all models/clients_suite.py
 
 step learning "Federated learning with PyTorch and Flower's quickstarts"
 part flower 8 'mesh !@setting/VCP_FLOWER' test_with_flower learning/quickstart_suite.py

@@ -175,7 +175,11 @@ def test_the_sandbox_and_vcp_run_are_inputs(programs: Any, assert_read: Any) -> 
     run = used_by({"src/cli/main.cpp", "src/cli/commands/run.cpp"}, others)
     assert {"src/node/run/wasm_execute.cpp", "src/cli/tasks/local/saved_run.cpp"} <= run
     assert_read(f"{SANDBOX} toolchain vcp-build.* scipy.pins", whole | run)
-    assert_read("inference.tiny models.operators", ninja_sources(build, "tab_core"))
+
+
+def test_the_sandbox_of_tabs_is_an_input(files: list[str], assert_read: Any) -> None:
+    folders = ("src/lib/base/", "src/lib/wasm/", "web/tab/")
+    assert_read("inference.tiny models.operators", {it for it in files if it.startswith(folders)})
 
 
 def test_what_the_programs_are_built_from_is_an_input(programs: Any, assert_read: Any) -> None:
