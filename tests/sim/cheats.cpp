@@ -92,6 +92,8 @@ void print_mixed(std::uint64_t seeds) {
                        Scenario{.mix = sizes, .tasks_of_colluders = 200});
   columns.emplace_back("sizes that suit ever fewer",
                        Scenario{.honest = graded_machines(), .mix = sizes});
+  columns.emplace_back("equal, 10 of 40", Scenario{.honest = std::vector<Machine>(30)});
+  columns.emplace_back("equal, 10 of 30", Scenario{.honest = std::vector<Machine>(20)});
   std::printf("| wrong of the first 1,000, 10 of 100 nodes |");
   for (const auto& column : columns) std::printf(" %s |", std::string(column.first).c_str());
   std::printf("\n|---|");
@@ -106,6 +108,7 @@ void print_mixed(std::uint64_t seeds) {
         wrong.push_back(percent_wrong(Simulation(scenario, wrong.size()).run()));
       print_mean(wrong);
     }
+    std::fflush(stdout);  // A row takes minutes.
   }
   std::puts("");
 }

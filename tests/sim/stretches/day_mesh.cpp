@@ -42,9 +42,10 @@ Settings day_settings() {
   return settings;
 }
 
-LongProgram day_program() {
+/// The interval grows with the memory limit, and so must the program, to take a day.
+LongProgram program_of(const Task& task) {
   return {.start = {.gas = 0, .hash = sha256("day")},
-          .interval = TaskSpec().checkpoint_interval(),
+          .interval = task.spec->checkpoint_interval(),
           .length = kIntervalsPerDay};
 }
 
@@ -110,7 +111,7 @@ class Mesh final : EventLoop {
 
   void on_rerun(const TaskPtr& task) override {
     const StretchToRun stretch = stretch_to_rerun(*task);
-    Report found = program_.run(stretch.from, stretch.until_gas);
+    Report found = program_of(*task).run(stretch.from, stretch.until_gas);
     const Duration takes = time_of(found);
     found.result.execution_time_ms = static_cast<std::uint64_t>(takes.count());
     Verdict verdict;
@@ -124,7 +125,8 @@ class Mesh final : EventLoop {
     lied_from_.erase(task.id);
     if (!task.stretches || task.status != TaskStatus::completed) return;
     ++figures_.completed;
-    if (task.result()->output_sha256 != truth_) ++figures_.wrong;
+    const Digest truth = program_of(task).run(nullptr, UINT64_MAX).result.output_sha256;
+    if (task.result()->output_sha256 != truth) ++figures_.wrong;
     const std::size_t nodes = task.stretches->verified.checks.nodes.size();
     figures_.nodes += nodes;
     figures_.squared_nodes += nodes * nodes;
@@ -211,7 +213,7 @@ class Mesh final : EventLoop {
   void prepare(Peer& peer, const Conduct& conduct) {
     const Offer& offer = peer.offer.value();
     const StretchToRun stretch = leased_stretch(*offer.task);
-    peer.report = program_.run(stretch.from, stretch.until_gas, conduct);
+    peer.report = program_of(*offer.task).run(stretch.from, stretch.until_gas, conduct);
     peer.done_at = offer.lease.granted_at + time_of(peer.report);
   }
 
@@ -290,8 +292,6 @@ class Mesh final : EventLoop {
   }
 
   const Scenario scenario_;
-  const LongProgram program_ = day_program();
-  const Digest truth_ = program_.run(nullptr, UINT64_MAX).result.output_sha256;
   SeededRandom chance_{(2 * scenario_.seed) + 2};
   std::vector<Peer> peers_;                    // Indexed by name. The colluders come first.
   std::map<TaskId, std::uint64_t> lied_from_;  // The gas at which the last false stretch began.
