@@ -50,8 +50,8 @@ part units 6 units sanitized_units tsan threaded_tests threads 1 1
 part lifetimes 3 mesh sanitized_lifetimes tsan
 
 step slow 'The slow tests'
-part manual 4 tree test_slowly manual 1 1
-shares 2 tests 8 mesh test_slowly others
+part manual 5 tree test_slowly manual 1 1
+shares 2 tests 6 mesh test_slowly others
 
 # Each part finds the passes of those before it in the cache.
 step tidy 'clang-tidy'
@@ -79,7 +79,7 @@ step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
 generated=(toolchain/{driver,libc,linking,openmp,order,pointers,torture,vectors}_suite.py)
 part projects 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
   test_toolchain vcp toolchain/build_suite.py
-part comparisons 8 vcp_build test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
+part comparisons 6 vcp_build test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
 part mesh 1 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/{exec,sweep}_suite.py
 
 # --- The further steps of --long
@@ -138,9 +138,11 @@ part speed 2 'mesh !bench/peers/' compare_speed bench/peers/numpy_speed.py
 step scipy 'Python 3.13, SciPy and scikit-learn in the sandbox, with their own test suites'
 part pins 1 'package_suite with_pytest !clients/python/src/ !tests/e2e/interpreter/' \
   test_files interpreter/pins_suite.py
-part mesh 12 mesh test_files interpreter/test_{python313,scipy,sklearn}.py
+part python 4 mesh test_files interpreter/test_python313.py
+part mesh 8 mesh test_files interpreter/test_{scipy,sklearn}.py
 part guide 10 'guide !docs/guides/scipy.md' test_files docs/scipy_guide_suite.py
-part objects 15 mesh test_scientific_objects science/{damage,mesh,objects}_suite.py
+part objects 7 mesh test_scientific_objects science/{damage,objects}_suite.py
+part estimators 8 mesh test_scientific_objects science/mesh_suite.py
 shares 12 scipy 14 'package_suite !tests/e2e/interpreter/scipy_failures.txt' test_package scipy --part
 shares 4 sklearn 13 'package_suite !tests/e2e/interpreter/sklearn_failures.txt' test_package sklearn --part
 part speed 12 'mesh !bench/peers/' compare_speed bench/peers/scipy_speed.py

@@ -92,7 +92,7 @@ list_packages() {
         seen[name] = top
         count = split(depends[name], needs, ",")
         for (i = 1; i <= count; i++) {
-          # Of several alternatives, the first installed one counts.
+          # The first alternative that is installed counts.
           for (j = split(needs[i], choices, "|"); j > 1; j--)
             if (!(choices[j - 1] in version)) choices[j - 1] = choices[j]
           text = text versions(choices[1])

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# What the parts of scripts/steps.sh do not read, and why. Whatever is not named here is an input, so
-# a forgotten path costs time, but hides no fault. tests/e2e/meta/test_inputs.py checks these claims
+# The paths that the parts of scripts/steps.sh do not read, with the reasons. Everything else is an input,
+# so a forgotten path costs time but hides no fault. tests/e2e/meta/test_inputs.py checks these claims
 # against the build, and tests/e2e/unread.py fails a black-box test that contradicts them.
 #
 # `unread GROUP RULE...` defines a group. A rule is a file, a folder that ends with "/", or an earlier
@@ -113,7 +113,7 @@ unread sandbox plain python_client coordinator node other_commands version brows
   scripts/{progress.py,quickstart,release,tsan.suppressions} tests/ \
   cmake/{Package.cmake,ReplayPage.cmake,Testing.cmake,environment.yml}
 
-# What pytest loads for every black-box test. The subfolders that it leaves out play parts of a mesh.
+# pytest loads these for every black-box test. The subfolders that are left out play parts of a mesh.
 unread with_pytest !tests/allowed_skips.txt !tests/e2e/{conftest.py,harness/,pytest.ini,timing.py,unread.py} \
   tests/e2e/harness/{calls,fakes,stretches,tlog}/
 
