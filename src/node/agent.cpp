@@ -42,9 +42,6 @@ constexpr seconds kWatchInterval{2};
 /// Once a lease has been downloading or compiling for this long, the coordinator is told at once.
 constexpr seconds kNoticeablePreparation{1};
 
-/// A prefetched lease that has waited this long for a thread is handed back for other nodes to run.
-constexpr seconds kMaxQueueTime{5};
-
 /// How long a state is kept for the next stretch, which may have to wait for slower replicas, and
 /// how many are kept for each thread.
 constexpr std::chrono::minutes kMaxKeptTime{30};

@@ -46,3 +46,9 @@ target_include_directories(sim_copies PRIVATE "${CMAKE_SOURCE_DIR}/tests")
 
 vcp_bench(sim_cheats cheats.cpp stretches/day_mesh.cpp LINKS vcp::scheduler CLI11::CLI11)
 target_include_directories(sim_cheats PRIVATE "${CMAKE_SOURCE_DIR}/tests")
+
+add_executable(sim_mixed mixed/list_scheduling.cpp mixed/main.cpp mixed/mesh.cpp mixed/workload.cpp
+                         "${CMAKE_SOURCE_DIR}/src/node/leases/prefetch.cpp")
+target_include_directories(sim_mixed PRIVATE "${CMAKE_SOURCE_DIR}/src/node" "${CMAKE_SOURCE_DIR}/tests")
+target_link_libraries(sim_mixed PRIVATE vcp::scheduler CLI11::CLI11)
+add_dependencies(benchmarks sim_mixed)

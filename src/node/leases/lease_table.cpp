@@ -10,9 +10,6 @@ namespace vcp::node {
 
 namespace {
 
-/// The weight of the latest task in the moving average of task durations.
-constexpr double kNewestWeight = 0.2;
-
 /// A task may run for up to an hour. A training task may take as long as the longest round, and a
 /// stretch, which the node can hand over, as long as its whole task.
 constexpr std::chrono::hours kLongestRun{1};
@@ -224,8 +221,7 @@ bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds 
   if (can_start()) startable_.notify_one();
   // Preparation is done once for many tasks, so it does not predict how long the next one takes.
   thread_time = std::max(Load::Seconds(thread_time - held->preparation_time), Load::Seconds(0));
-  double previous = per_task_.value_or(thread_time).count();
-  per_task_ = Load::Seconds(previous + kNewestWeight * (thread_time.count() - previous));
+  per_task_ = average_task_time(per_task_, thread_time);
   if (held->discarded) {
     if (!held->owes_log || report.log.empty()) return false;
     keep_log(held, std::move(report));

@@ -3,15 +3,14 @@
 
 #include <algorithm>
 
+#include "vcp/model/protocol/prefetch.hpp"
+
 namespace vcp::node {
 
 namespace {
 
-/// The prefetch horizon in round trips. A lease request takes one round trip, and the leases
-/// already held must last that long, with some margin.
-constexpr double kRoundTrips = 3;
-constexpr Load::Seconds kShortestHorizon{0.1};
-constexpr Load::Seconds kLongestHorizon{1.0};
+/// The weight of the latest task in the moving average of task durations.
+constexpr double kNewestWeight = 0.2;
 
 /// The lower bound on the estimated task duration, since queueing has its own overhead.
 constexpr Load::Seconds kMinTaskTime{1e-5};
@@ -43,7 +42,7 @@ constexpr double kLongestPause = 1.0 / 4;
 /// Estimates how many tasks the threads will start within the horizon at their current rate.
 double starts_within_horizon(const Load& load) {
   if (!load.per_task) return 0;
-  const auto horizon = std::clamp(kRoundTrips * load.round_trip, kShortestHorizon, kLongestHorizon);
+  const auto horizon = protocol::prefetch_horizon(load.round_trip);
   auto per_task = std::max(*load.per_task, kMinTaskTime);
   double idle = static_cast<double>(load.threads) - static_cast<double>(load.running.size());
   double starts = std::max(idle, 0.0) * (horizon / per_task);
@@ -65,6 +64,10 @@ std::chrono::milliseconds delay_for_queue(const Load& load, Load::Seconds per_ta
 }
 
 }  // namespace
+
+Load::Seconds average_task_time(std::optional<Load::Seconds> earlier, Load::Seconds latest) {
+  return earlier ? *earlier + kNewestWeight * (latest - *earlier) : latest;
+}
 
 std::uint32_t leases_to_request(const Load& load) {
   if (load.held >= load.slots) return 0;

@@ -8,6 +8,9 @@
 
 namespace vcp::node {
 
+/// A prefetched lease that has waited this long for a thread is handed back for other nodes to run.
+inline constexpr std::chrono::seconds kMaxQueueTime{5};
+
 /// A snapshot of a node's workload.
 struct Load {
   using Seconds = std::chrono::duration<double>;
@@ -22,6 +25,10 @@ struct Load {
   std::optional<Seconds> per_task = {};  ///< recent average duration; empty at first
   Seconds round_trip{0};                 ///< round-trip time to the coordinator
 };
+
+/// Returns `Load::per_task` after another task has ended.
+[[nodiscard]] Load::Seconds average_task_time(std::optional<Load::Seconds> earlier,
+                                              Load::Seconds latest);
 
 /// Returns how many leases to request now: one for each idle thread, plus as many as the threads
 /// are expected to start within three round trips. The estimate uses the duration of recent tasks
