@@ -26,6 +26,7 @@
 #include "vcp/base/system/mutex.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
+#include "vcp/model/protocol/prefetch.hpp"
 #include "wakeup.hpp"
 
 namespace vcp::node {
@@ -96,6 +97,7 @@ class Agent::Impl {
   void start(Async<void> loop);
   Async<void> heartbeat_loop();
   Async<void> watch();
+  Async<void> watch_queue();
 
   Registration registration() const;
   Async<Result<>> register_node();
@@ -141,6 +143,7 @@ class Agent::Impl {
   Wakeup stop_wakeup_;       // stop() was called, or the node was rejected
   Wakeup heartbeat_wakeup_;  // a heartbeat is due now
   Wakeup watch_wakeup_;      // watch() should recheck stage_
+  Wakeup queue_wakeup_;      // there are more leases than threads, or stage_ has changed
   Wakeup settled_wakeup_;    // something finished that drain() may be waiting for
 
   mutable Mutex mutex_;
@@ -194,6 +197,7 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
       stop_wakeup_(executor_),
       heartbeat_wakeup_(executor_),
       watch_wakeup_(executor_),
+      queue_wakeup_(executor_),
       settled_wakeup_(executor_),
       workers_(
           {.threads = options_.registration.threads, .rest = options_.rest}, lease_table_, states_,
@@ -208,6 +212,7 @@ Async<Result<>> Agent::Impl::run() {
     co_return Result<>();
   }
   start(watch());
+  start(watch_queue());
   start(heartbeat_loop());
   const std::function<bool()> is_ending = [this] { return stage_ != Stage::running; };
   start(poller_.run(is_ending));
@@ -317,6 +322,25 @@ void Agent::Impl::accept(std::vector<Lease> leases) {
   if (!machine_.paused().empty()) lease_table_.hand_back_unstarted();
   if (lease_table_.has_finished()) reporter_.notify();  // some were handed back immediately
   if (shortest && heartbeats_.set_lease_time(*shortest)) heartbeat_wakeup_.notify();
+  if (lease_table_.size() > options_.registration.threads) queue_wakeup_.notify();
+}
+
+/// Sends heartbeats while a lease has been waiting for too long, so that it can be recalled.
+Async<void> Agent::Impl::watch_queue() {
+  while (stage_ == Stage::running) {
+    if (lease_table_.size() <= options_.registration.threads) {
+      co_await queue_wakeup_.wait(std::chrono::minutes(1));
+      continue;
+    }
+    const milliseconds delay = protocol::recall_delay(load().round_trip);
+    const auto now = Steady::now();
+    const auto due = lease_table_.waiting_since().value_or(now) + delay;
+    if (due <= now) heartbeat_wakeup_.notify();
+    const auto next = due <= now ? now + delay : due;
+    while (stage_ == Stage::running && Steady::now() < next) {
+      co_await queue_wakeup_.wait(std::chrono::ceil<milliseconds>(next - Steady::now()));
+    }
+  }
 }
 
 // Results
@@ -438,6 +462,7 @@ Async<void> Agent::Impl::drain() {
   link_.interrupt();
   poller_.notify();
   watch_wakeup_.notify();
+  queue_wakeup_.notify();
   reporter_.retry_now();
   log_sharing_.notify();
 
@@ -475,7 +500,12 @@ Async<void> Agent::Impl::leave() {
   Registration last = registration();
   last.leaving = true;
   link_.cancel_calls_after(kLeavingGrace);
-  const auto told = co_await link_.register_node(last);
+  const auto until = Steady::now() + kLeavingGrace;
+  auto told = co_await link_.register_node(last);
+  // A coordinator that has just restarted has closed the connection that the first try used.
+  if (!told && !is_final(told.error()) && Steady::now() < until) {
+    told = co_await link_.register_node(last);
+  }
   if (told) co_return;
   spdlog::info("cannot notify the coordinator of the shutdown: {}", told.error().message);
 }
@@ -511,6 +541,7 @@ Result<std::unique_ptr<Agent>> Agent::create(asio::io_context& io, AgentOptions 
   for (const std::string_view feature : protocol::kFeatures) {
     options.registration.features.emplace_back(feature);
   }
+  options.registration.features.emplace_back(protocol::kRecallFeature);
   auto impl = std::make_unique<Impl>(io, std::move(options), link, std::move(execute), machine,
                                      clock, random, std::move(cache));
   return std::unique_ptr<Agent>(new Agent(std::move(impl)));

@@ -263,6 +263,21 @@ TEST_F(AgentTest, StopsWhatTheCoordinatorTookBack) {
   EXPECT_TRUE(link_.reports.empty());
 }
 
+TEST_F(AgentTest, SendsAHeartbeatAtOnceWhenALeaseWaitsTooLong) {
+  options_.heartbeat_interval = std::chrono::hours(1);
+  options_.grace = milliseconds(1);
+  for (std::uint64_t epoch = 1; epoch <= 8; ++epoch) {
+    link_.pending.push_back(lease(epoch));
+    link_.pending.back().expires_in = std::chrono::hours(1);
+  }
+  const auto is_waiting = [](const Renewal& each) { return each.preparing; };
+  ASSERT_TRUE(run_until(
+      [&] { return link_.heartbeats > 2 && std::ranges::any_of(link_.last_renewals, is_waiting); },
+      [](const Job& job) {
+        return job.lease.epoch <= Epoch{2} ? echo(job) : run_until_stopped(job);
+      }));
+}
+
 TEST_F(AgentTest, WaitsForACoordinatorThatIsNotThereYet) {
   link_.registration_errors = {error(Code::io)};
   ASSERT_TRUE(run_until([&] { return link_.heartbeats > 0; }));
@@ -344,6 +359,14 @@ TEST_F(AgentTest, LeavesNothingBehindThatItWasGrantedUnawares) {
 
 TEST_F(AgentTest, SaysThatItLeavesOnlyWhenItStops) {
   ASSERT_TRUE(run_until([&] { return link_.heartbeats > 0 && !link_.has_left; }));
+  EXPECT_TRUE(link_.has_left);
+}
+
+TEST_F(AgentTest, TriesOnceMoreToSayThatItLeaves) {
+  ASSERT_TRUE(run_until([&] {
+    if (link_.heartbeats > 0) link_.registration_errors.push_back(error(Code::unavailable));
+    return link_.heartbeats > 0;
+  }));
   EXPECT_TRUE(link_.has_left);
 }
 

@@ -2,6 +2,7 @@
 #include "lease_table.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "vcp/base/text/utf8_text.hpp"
@@ -154,7 +155,9 @@ void LeaseTable::ready(const LeaseEntryPtr& held) {
   const MutexLock lock(mutex_);
   if (held->state != LeaseEntry::State::fetching || held->discarded) return;
   enter(*held, LeaseEntry::State::waiting);
-  waiting_.push_back(held);
+  const auto priority = [](const LeaseEntryPtr& each) { return each->lease.priority; };
+  waiting_.insert(std::ranges::upper_bound(waiting_, priority(held), std::greater(), priority),
+                  held);
   startable_.notify_one();
 }
 
@@ -385,6 +388,12 @@ void LeaseTable::hand_back_ready_before(LeaseEntry::Clock::time_point time) {
     if (held->since < time) leases.push_back(held);
   }
   hand_back(leases);
+}
+
+std::optional<LeaseEntry::Clock::time_point> LeaseTable::waiting_since() const {
+  const MutexLock lock(mutex_);
+  if (waiting_.empty()) return std::nullopt;
+  return (*std::ranges::min_element(waiting_, {}, &LeaseEntry::since))->since;
 }
 
 void LeaseTable::hand_back(const std::vector<LeaseEntryPtr>& leases) {

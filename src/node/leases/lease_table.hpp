@@ -63,8 +63,8 @@ struct LeaseEntry {
 
 using LeaseEntryPtr = std::shared_ptr<LeaseEntry>;
 
-/// Tracks every lease from its arrival until its result is settled. Ready leases start in FIFO
-/// order, as memory allows. Thread-safe.
+/// Tracks every lease from its arrival until its result is settled. Ready leases start by
+/// priority and then in FIFO order, as memory allows. Thread-safe.
 class LeaseTable {
  public:
   struct Bounds {
@@ -133,6 +133,9 @@ class LeaseTable {
 
   /// Hands back leases that have been waiting for a thread since before `time`.
   void hand_back_ready_before(LeaseEntry::Clock::time_point time);
+
+  /// Returns since when a lease has been waiting for a thread, for the one that has waited longest.
+  [[nodiscard]] std::optional<LeaseEntry::Clock::time_point> waiting_since() const;
 
   /// Stops all running tasks, so that their leases are handed back.
   void hand_back_running();

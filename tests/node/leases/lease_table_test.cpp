@@ -330,6 +330,19 @@ TEST_F(LeaseTableTest, HandsBackOnlyWhatHasWaitedTooLong) {
   EXPECT_THAT(finished(), UnorderedElementsAre(Field(&Report::epoch, Epoch{1})));
 }
 
+TEST_F(LeaseTableTest, StartsTheHighestPriorityFirstAndKnowsTheLongestWait) {
+  EXPECT_FALSE(lease_table_.waiting_since());
+  accept_ready(1);
+  const auto between = LeaseEntry::Clock::now();
+  for (const std::uint64_t epoch : {2U, 3U}) {
+    Lease urgent = sized_lease(epoch);
+    urgent.priority = 9;
+    lease_table_.ready(lease_table_.accept(std::move(urgent)));
+  }
+  EXPECT_LE(lease_table_.waiting_since().value(), between);
+  EXPECT_EQ(lease_table_.take()->lease.epoch, Epoch{2});
+}
+
 TEST_F(LeaseTableTest, ALongFetchIsNotTakenForAWait) {
   LeaseEntryPtr fetching = lease_table_.accept(sized_lease(1));
   lease_table_.hand_back_ready_before(LeaseEntry::Clock::now() + std::chrono::hours(1));

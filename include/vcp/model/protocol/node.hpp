@@ -282,7 +282,8 @@ void describe(Visitor& visit, Is<Registration> auto& r) {
   visit(r.features,
         {.name = "features",
          .help = "The lease features that the node supports, such as `files`. Tasks that need "
-                 "other features go to other nodes.",
+                 "other features go to other nodes. With `recall`, a heartbeat may also cancel "
+                 "prefetched leases that it lists as `preparing` while all threads are busy.",
          .greatest = 64,
          .count = 64});
   visit(r.leaving, {.name = "leaving",
