@@ -94,6 +94,12 @@ bool is_unfit(const Node& node, const Task& task) {
   return task.refusals && std::ranges::count(*task.refusals, node.id(), &Attempt::node) > 0;
 }
 
+std::uint64_t memory_mb_of(const Node& node) {
+  constexpr double kMostMb = 1e12;  // Sums over all nodes must not overflow.
+  const double declared = node.registration.capabilities.memory_gb * 1024;
+  return static_cast<std::uint64_t>(std::clamp(declared, 0.0, kMostMb));
+}
+
 bool has_memory(const Node& node, std::uint64_t needed_mb) {
   return node.registration.capabilities.memory_gb * 1024 >= static_cast<double>(needed_mb);
 }

@@ -34,14 +34,16 @@ struct Scheduler::Parts {
   UuidSource ids{random};
   StepClock clock;
 
-  Queues queues{settings};
+  Classes classes{settings};
+  Shares shares{settings};
+  Queues queues{clock, classes, shares};
 
   Successors successors;
   Sets sets{clock, ids, successors};
   Tasks tasks{clock, ids, queues, sets, successors};
   Nodes nodes{settings, clock};
   Polls polls{clock, nodes};
-  Leases leases{settings, clock, nodes, polls, tasks};
+  Leases leases{settings, clock, shares, nodes, polls, tasks};
   ResultFiles files{tasks};
   HeldContents held{tasks};
 
@@ -49,28 +51,34 @@ struct Scheduler::Parts {
   Judge judge{settings, clock, nodes};
 
   Presence presence{settings, clock, nodes, polls};
-  Accounts accounts{queues, nodes};
-  Draws draws{{settings, clock, random, queues, nodes, presence, accounts}};
+  Accounts accounts{classes, nodes};
+  Draws draws{{settings, clock, random, classes, queues, nodes, presence, accounts}};
   Credits credits{clock, nodes};
 
-  Candidates candidates{{random, queues, nodes, polls, presence, draws}};
-  Gangs gangs{{settings, clock, nodes, polls, tasks, candidates}};
-  Backlog backlog{{settings, clock, queues, nodes, tasks, presence, draws, gangs}};
+  Matches matches{classes, queues, nodes};
+  Prefetch prefetch{{clock, queues, nodes, leases, draws}};
+  Rooms rooms{{nodes, leases, draws, prefetch}};
+  Candidates candidates{
+      {random, classes, queues, nodes, polls, presence, draws, matches, prefetch, rooms}};
+  Turns turns{{classes, shares, queues, matches, candidates}};
+  Reservations reservations{
+      {settings, clock, queues, tasks, nodes, polls, leases, draws, matches, rooms, turns}};
+  Backlog backlog{{settings, clock, queues, nodes, tasks, presence, draws, reservations}};
   Refusals refusals{settings, clock, nodes, tasks, backlog};
   Dependencies dependencies{successors, sets, tasks, backlog};
   Stragglers stragglers{clock, nodes, sets, tasks};
   Lottery lottery{random, nodes, leases, draws, backlog};
 
-  Placement placement{{queues, nodes, tasks, leases, planner, accounts, draws, candidates, gangs,
-                       backlog, dependencies}};
-  Waits waits{{settings, clock, queues, tasks, nodes, polls, leases, presence, draws, gangs,
-               backlog, dependencies}};
-  Lifecycle lifecycle{{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,
-                       refusals, dependencies}};
+  Placement placement{{shares, nodes, tasks, leases, planner, accounts, draws, matches, prefetch,
+                       candidates, turns, reservations, backlog, dependencies}};
+  Waits waits{{settings, clock, queues, tasks, nodes, polls, leases, presence, draws, rooms,
+               reservations, backlog, dependencies}};
+  Lifecycle lifecycle{{settings, clock, random, nodes, tasks, leases, draws, credits, prefetch,
+                       backlog, refusals, dependencies}};
   Segments segments{sets, tasks, backlog};
   Audits audits{{settings, random, nodes, tasks, draws, backlog}};
-  Verifier verifier{{clock, nodes, tasks, leases, planner, judge, draws, credits, backlog, refusals,
-                     files, audits, lifecycle, segments}};
+  Verifier verifier{{clock, nodes, tasks, leases, planner, judge, draws, credits, prefetch, backlog,
+                     refusals, files, audits, lifecycle, segments}};
   Copies copies{
       {clock, nodes, sets, tasks, leases, planner, candidates, stragglers, lottery, verifier}};
 
@@ -122,6 +130,7 @@ void Scheduler::start(Time now) {
       parts.backlog.restore(*entry);
     }
   }
+  for (Handle node = 0; node < parts.nodes.handle_limit(); ++node) parts.leases.give_threads(node);
   parts.sets.start();
   parts.dependencies.start();
 }
@@ -141,7 +150,9 @@ Result<NodePtr> Scheduler::register_node(Time now, Registration registration, bo
   if (node) {
     // A tab that a task has crashed may register again before its lease expires.
     vacate(*node, /*may_have_crashed=*/!is_leaving);
+    parts.matches.forget_registration(*node);
     parts.nodes.register_again(*node, std::move(registration));
+    parts.matches.add_node(*node);
   } else {
     node = parts.nodes.add(std::move(registration));
     add_handle(*node);
@@ -155,6 +166,7 @@ Result<> Scheduler::remove_node(Time now, const NodeId& id) {
   if (!node) return no_such_node(id);
   vacate(*node, /*may_have_crashed=*/false);
   parts.candidates.remove_node(*node);
+  parts.matches.remove_node(*node);
   parts.draws.remove_node(*node);
   parts.presence.remove_node(*node);
   parts.stragglers.forget_node(id);
@@ -168,13 +180,16 @@ void Scheduler::add_handle(Handle node) {
   parts_->leases.add_node(node);
   parts_->presence.add_node(node);
   parts_->draws.add_node(node);
+  parts_->matches.add_node(node);
+  parts_->prefetch.add_node(node);
+  parts_->rooms.add_node(node);
   parts_->candidates.add_node(node);
 }
 
 /// Takes everything from a node that belongs to its current registration.
 void Scheduler::vacate(Handle node, bool may_have_crashed) {
   Parts& parts = *parts_;
-  parts.gangs.release_node(node);
+  parts.reservations.release_node(node);
   while (!parts.leases.held_by(node).empty()) {
     const Epoch epoch = *parts.leases.held_by(node).begin();
     parts.lifecycle.abandon(epoch, may_have_crashed);
@@ -205,8 +220,12 @@ Result<HeartbeatReply> Scheduler::heartbeat(Time now, const NodeId& id, const Te
   const std::optional<Handle> node = parts.nodes.find(id);
   if (!node) return no_such_node(id);
   parts.nodes.heartbeat(*node, telemetry);
-  return HeartbeatReply{.node = parts.nodes.share(*node),
-                        .cancelled = parts.leases.renew_all(*node, leases)};
+  std::vector<LeaseRef> cancelled = parts.leases.renew_all(*node, leases);
+  for (const Epoch epoch : parts.prefetch.to_recall(*node)) {
+    cancelled.push_back({parts.leases.at(epoch).task.record->id, epoch});
+    parts.lifecycle.take_back_prefetched(epoch, "it was recalled before it had started");
+  }
+  return HeartbeatReply{.node = parts.nodes.share(*node), .cancelled = std::move(cancelled)};
 }
 
 void Scheduler::wait_for_storage(Time now, const NodeId& id, StorageDelay delay) {
@@ -363,7 +382,7 @@ void Scheduler::advance(Time now) {
   parts.lifecycle.expire_leases();
   parts.nodes.advance();
   parts.presence.advance();
-  parts.draws.advance();
+  parts.draws.advance([&parts](Handle node) { return parts.rooms.is_reserved(node); });
   parts.credits.advance();
   parts.backlog.advance();
   parts.judge.advance();
@@ -371,7 +390,8 @@ void Scheduler::advance(Time now) {
   while (auto next = parts.refusals.take_unschedulable()) {
     parts.lifecycle.give_up(next->task, next->reason, std::move(next->detail));
   }
-  parts.gangs.advance();
+  parts.prefetch.advance();
+  parts.reservations.advance();
 }
 
 void Scheduler::place(Time now) {
@@ -401,7 +421,7 @@ std::optional<Time> Scheduler::next_event() const {
   }
   for (const std::optional<Time>& each :
        {parts.leases.next_event(), parts.nodes.next_event(), parts.polls.next_event(),
-        parts.backlog.next_event(parts.polls.any_open()), parts.gangs.next_event(),
+        parts.backlog.next_event(parts.polls.any_open()), parts.reservations.next_event(),
         parts.refusals.next_event(), parts.draws.next_event(), parts.verifier.next_event(),
         parts.polls.any_open() ? parts.stragglers.next_event() : std::nullopt}) {
     first = earlier(first, each);

@@ -29,11 +29,13 @@ bool is_fault_of_machine(const Attempt& attempt) {
 Charge charge_for(const Task& task, const Lease& lease, const Attempt& attempt,
                   const Circumstances& circumstances, const Settings& settings) {
   const bool is_lost = attempt.outcome == RunStatus::node_lost;
-  if (is_lost && circumstances.is_transient) return Charge::transient_loss;
+  if (is_lost && circumstances.is_transient && circumstances.has_started)
+    return Charge::transient_loss;
   if (lease.copy || is_fetching_state(task)) return Charge::nothing;
   if (circumstances.shares_outage) return Charge::same_outage;
-  const bool was_preempted = is_lost && (circumstances.was_cut_short || lease.holder);
-  if (was_preempted && task.excused_losses < kMaxExcusedLosses) return Charge::preemption;
+  const bool is_excused =
+      is_lost && (circumstances.was_cut_short || lease.holder || !circumstances.has_started);
+  if (is_excused && task.excused_losses < kMaxExcusedLosses) return Charge::preemption;
   if (is_fault_of_machine(attempt) && may_wait_for_fit_node(task, circumstances.now, settings)) {
     return Charge::unfit_node;
   }

@@ -28,10 +28,11 @@ enum class Charge : std::uint8_t {
 
 /// The facts about the end of a lease, apart from its outcome.
 struct Circumstances {
-  Time now;                    ///< On the wall clock.
+  Time now = {};               ///< On the wall clock.
   bool is_transient = false;   ///< The node may vanish at any moment.
   bool was_cut_short = false;  ///< The node has reached the end that it had declared.
   bool shares_outage = false;  ///< See LiveLease::shares_outage.
+  bool has_started = true;     ///< See LiveLease::has_started.
 };
 
 [[nodiscard]] Charge charge_for(const Task& task, const Lease& lease, const Attempt& attempt,

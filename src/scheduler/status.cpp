@@ -6,6 +6,7 @@
 #include <numeric>
 #include <utility>
 
+#include "vcp/scheduler/constraints.hpp"
 #include "verification/rules/trust.hpp"
 
 namespace vcp::scheduler {
@@ -21,6 +22,8 @@ Counts::Contribution Counts::of(const Node& node) {
   return {
       .status = node.status(),
       .cores = node.offline ? 0 : node.registration.capabilities.cpu_cores,
+      .threads = node.offline ? 0 : node.registration.threads,
+      .memory_mb = node.offline ? 0 : memory_mb_of(node),
       .health_micros = static_cast<std::uint64_t>(std::llround(node.health_score() * 1e6)),
       .error_nanos = static_cast<std::uint64_t>(std::llround(error_rate(track_record(node)) * 1e9)),
       .on_probation = node.is_on_probation(),
@@ -31,6 +34,8 @@ Counts::Contribution Counts::of(const Node& node) {
 void Counts::add(const Contribution& node) {
   ++nodes[std::to_underlying(node.status)];
   cores += node.cores;
+  threads += node.threads;
+  memory_mb += node.memory_mb;
   health_micros += node.health_micros;
   error_nanos += node.error_nanos;
   if (node.on_probation) ++on_probation;
@@ -40,6 +45,8 @@ void Counts::add(const Contribution& node) {
 void Counts::subtract(const Contribution& node) {
   --nodes[std::to_underlying(node.status)];
   cores -= node.cores;
+  threads -= node.threads;
+  memory_mb -= node.memory_mb;
   health_micros -= node.health_micros;
   error_nanos -= node.error_nanos;
   if (node.on_probation) --on_probation;

@@ -179,6 +179,7 @@ class Mesh {
     report.task = offer.task->id;
     report.node = offer.lease.node;
     report.epoch = offer.lease.epoch;
+    report.rank = offer.lease.rank;
     report.outcome = RunStatus::handed_back;
     report.detail = why;
     report.unfit = true;

@@ -47,8 +47,13 @@ target_include_directories(sim_copies PRIVATE "${CMAKE_SOURCE_DIR}/tests")
 vcp_bench(sim_cheats cheats.cpp stretches/day_mesh.cpp LINKS vcp::scheduler CLI11::CLI11)
 target_include_directories(sim_cheats PRIVATE "${CMAKE_SOURCE_DIR}/tests")
 
-add_executable(sim_mixed mixed/list_scheduling.cpp mixed/main.cpp mixed/mesh.cpp mixed/workload.cpp
-                         "${CMAKE_SOURCE_DIR}/src/node/leases/prefetch.cpp")
+vcp_bench(sim_mixed mixed/list_scheduling.cpp mixed/main.cpp mixed/mesh.cpp mixed/workload.cpp
+          "${CMAKE_SOURCE_DIR}/src/node/leases/prefetch.cpp" LINKS vcp::scheduler CLI11::CLI11)
 target_include_directories(sim_mixed PRIVATE "${CMAKE_SOURCE_DIR}/src/node" "${CMAKE_SOURCE_DIR}/tests")
-target_link_libraries(sim_mixed PRIVATE vcp::scheduler CLI11::CLI11)
-add_dependencies(benchmarks sim_mixed)
+if(NOT VCP_SANITIZE) # Its goals are in simulated time, so they do not depend on the machine.
+  add_test(NAME sim.mixed COMMAND sim_mixed --seeds 2)
+  add_test(NAME sim.mixed_with_older_nodes COMMAND sim_mixed --seeds 1 --older-nodes --only times)
+  set_tests_properties(sim.mixed sim.mixed_with_older_nodes PROPERTIES LABELS unit TIMEOUT ${VCP_UNIT_TIMEOUT})
+  set_target_properties(sim_mixed PROPERTIES EXCLUDE_FROM_ALL OFF)
+  add_dependencies(unit_tests sim_mixed)
+endif()

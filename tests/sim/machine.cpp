@@ -101,7 +101,9 @@ void Machine::beat() {
   if (!signed_up_) return;
   std::vector<LeaseRef> leases;
   for (const auto& [epoch, run] : runs_) {
-    if (run.told) leases.push_back({run.offer.task->id, epoch, stage_.random.uniform()});
+    // It only claims that the newest leases wait, so it also reports on some that were recalled.
+    const bool waits = character_.quick > 0 && leases.size() >= registration_.threads;
+    if (run.told) leases.push_back({run.offer.task->id, epoch, stage_.random.uniform(), waits});
   }
   const server::Heartbeat command{.node = id(), .telemetry = measure(), .leases = leases};
   using Reply = Result<scheduler::HeartbeatReply>;
@@ -164,6 +166,7 @@ void Machine::begin(const Offer& offer) {
   if (character_.forges && !offer.task->stretches) forge(offer);
   const std::uint64_t limit = offer.task->spec->requirements.max_execution_time_sec * 1'000;
   Duration takes = stage_.up_to(stage_.chance(0.1) ? limit : 2'000);
+  if (character_.quick > 0 && stage_.chance(character_.quick)) takes = stage_.up_to(20);
   if (!told) takes = stage_.up_to(2 * limit);
   if (stage_.chance(character_.dawdles)) takes = Duration(limit) + stage_.up_to(100'000);
   later(takes, [this, epoch] { finish(epoch); });

@@ -43,6 +43,7 @@ struct Character {
   double fails = 0;        ///< of its runs, by its own fault
   double dawdles = 0;      ///< of its runs take longer than they may, or never end
   double silent = 0;       ///< of its runs it tells nothing until they are done, if it ever does
+  double quick = 0;        ///< of its runs take almost no time, so that it may prefetch
   bool overheats = false;  ///< now and then
   Engine engine = Engine::current;
   bool forges = false;                  ///< reports for leases that it does not have

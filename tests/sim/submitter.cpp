@@ -99,6 +99,14 @@ TaskSpec Submitter::make_spec(std::string key) const {
     if (random.below(2) == 0) wanted.regions = {random.below(2) == 0 ? "eu" : "us"};
     spec.requirements.constraints = std::move(wanted);
   }
+  if (tastes_.is_flood) spec.priority = 0;
+  if (tastes_.sized > 0 && stage_.chance(tastes_.sized)) {
+    spec.limits.memory_mb = 1 + static_cast<std::uint32_t>(random.below(4'096));
+    model::Constraints wanted = *spec.requirements.constraints;
+    if (random.below(4) == 0) wanted.min_memory_gb = 4 * random.uniform();
+    if (random.below(4) == 0) wanted.max_latency_ms = 30 + 30 * random.uniform();
+    spec.requirements.constraints = std::move(wanted);
+  }
   if (stage_.chance(tastes_.quorums)) {
     spec.verification.mode = VerificationMode::quorum;
     spec.verification.agree = 2 + static_cast<std::uint32_t>(random.below(2));

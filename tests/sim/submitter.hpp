@@ -18,6 +18,7 @@ struct Tastes {
   double automatic = 0;
   double picky = 0;        ///< wants a region, or a GPU
   double varied = 0;       ///< another priority, memory or strategy
+  double sized = 0;        ///< any amount of memory, and maybe a bound on the node
   double cancels = 0;      ///< of its tasks
   double sets = 0;         ///< tasks that belong to one
   double successors = 0;   ///< tasks that come after an earlier task or set
@@ -25,7 +26,8 @@ struct Tastes {
   double checkpoints = 0;  ///< tasks that run in stretches
   double repeats = 0;      ///< tasks with one of a few inputs, which accept an earlier result
   bool copies = false;     ///< its sets, and its other tasks as one group, get copies
-  Duration pause{2'000};   ///< between two tasks, at most
+  bool is_flood = false;
+  Duration pause{2'000};  ///< between two tasks, at most
 };
 
 /// An owner's program: submits tasks, each under a key of its own, again if there is no answer;
@@ -37,6 +39,9 @@ class Submitter {
 
   void start() { go_on(); }
   void stop();
+
+  /// From now on, submits many small tasks of the lowest priority.
+  void flood() { tastes_ = {.is_flood = true, .pause = Duration(300)}; }
 
  private:
   void go_on();
@@ -51,7 +56,7 @@ class Submitter {
 
   const Stage& stage_;
   const std::string owner_;
-  const Tastes tastes_;
+  Tastes tastes_;
   std::uint64_t made_ = 0;
   std::optional<model::SetId> set_;
   std::deque<model::WorkId> earlier_;  ///< the newest tasks and sets that were acknowledged

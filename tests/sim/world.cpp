@@ -9,12 +9,14 @@
 #include "retrier.hpp"
 #include "stretches/stretch_promises.hpp"
 #include "vcp/model/protocol/node.hpp"
+#include "vcp/model/protocol/prefetch.hpp"
 #include "webhooks/receivers.hpp"
 
 namespace vcp::sim {
 namespace {
 
 constexpr Duration kFaults{90'000};
+constexpr Duration kFlood{100'000};
 constexpr Duration kCalm{900'000};
 constexpr std::size_t kMostSteps = 1'000'000;
 constexpr std::size_t kSaviours =
@@ -27,6 +29,7 @@ struct Scenario {
   Duration between_crashes{20'000};
   std::size_t machines = 5;
   Tastes tastes;
+  bool mixed = false;  ///< sizes differ, nodes prefetch, and small tasks follow the faults
   bool retries = false;
   bool jobs = false;
   bool webhooks = false;
@@ -63,6 +66,8 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.tastes.runs = seed % 3 == 2 ? 0.3 : 0;
   made.retries = !made.webhooks;  // The promises of webhooks expect a set to end only once.
   made.ephemeral = seed % 5 < 2;
+  made.mixed = seed % 8 == 5;
+  if (made.mixed) made.tastes.sized = 0.5;
   made.tastes.copies = seed % 4 == 3;
   if (made.tastes.copies) made.machines += 8;  // Copies need idle nodes.
   if (seed % 6 == 4) {
@@ -158,7 +163,7 @@ class World {
     plan_crash();
     plan_fault();
     plan_clock();
-    schedule_.after(kFaults, [this] { calm_down(); });
+    schedule_.after(kFaults, [this] { end_faults(); });
     while (!promises_.broken() && !over_ && ++steps_ < kMostSteps && schedule_.step()) {
     }
     promises_.require(over_, "it never ends");
@@ -238,6 +243,11 @@ class World {
     character.fails = random_.below(3) == 0 ? 0.2 * random_.uniform() : 0.01;
     character.dawdles = random_.below(3) == 0 ? 0.2 * random_.uniform() : 0;
     character.silent = random_.below(3) == 0 ? 0.5 * random_.uniform() : 0;
+    if (scenario_.mixed) {
+      character.quick = 0.5;
+      node.slots = 16;
+      if (number % 3 != 2) node.features.emplace_back(protocol::kRecallFeature);
+    }
     if (character.lies != Character::Lies::never) promises_.note_liar(node.id);
     machines_.push_back(std::make_unique<Machine>(stage_, std::move(node), character));
     machines_.back()->switch_on();
@@ -301,13 +311,11 @@ class World {
 
   // --- The end
 
-  /// No more faults, and nodes enough: from now on everything must come to its end.
-  void calm_down() {
+  void end_faults() {
     calm_ = true;
     site_->calm_down();
     if (bucket_) bucket_->calm_down();
     network_.set({});
-    for (const auto& submitter : submitters_) submitter->stop();
     retrier_.stop();
     if (job_clients_) job_clients_->calm_down();
     if (receivers_) receivers_->calm_down();
@@ -315,6 +323,15 @@ class World {
       machine->turn_honest();
       machine->switch_on();
     }
+    if (!scenario_.mixed) return calm_down();
+    for (const auto& submitter : submitters_) submitter->flood();
+    promises_.expect_no_starvation();
+    schedule_.after(kFlood, [this] { calm_down(); });
+  }
+
+  /// No more faults or tasks, and nodes enough: from now on everything must come to its end.
+  void calm_down() {
+    for (const auto& submitter : submitters_) submitter->stop();
     add_saviours();
     schedule_.after(Duration(15'000), [this] { look_for_end(); });
     schedule_.after(kCalm, [this] {

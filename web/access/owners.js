@@ -18,11 +18,12 @@ function usage(used, most, write) {
 }
 
 /** @param {Api.Usage} owner */
-function quotas({ max_running: running, max_pending: pending, max_fl_jobs: jobs }) {
+function quotas({ max_running: running, max_pending: pending, max_fl_jobs: jobs, ...rest }) {
   const limits = [
     running !== null && `${count(running)} running`,
     pending !== null && `${count(pending)} waiting`,
     jobs !== null && plural(jobs, "learning job"),
+    rest.max_priority !== undefined && `priority ${rest.max_priority}`,
   ];
   return withCommas(limits.filter(Boolean)) || "no limits";
 }

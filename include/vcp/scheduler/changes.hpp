@@ -21,6 +21,7 @@ struct Offer {
   TaskPtr task;
   Lease lease;
   Time deadline;
+  std::uint8_t priority = 0;  ///< After the cap of the task's owner.
 };
 
 /// The response to a poll. It contains no offers if the poll timed out.

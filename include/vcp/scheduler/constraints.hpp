@@ -25,8 +25,9 @@ struct ConstraintCheck {
 /// transient node gets the same number of tries.
 inline constexpr std::uint8_t kMaxTransientLosses = 3;
 
-/// This many leases of a task may be lost on ephemeral nodes, or at the end of a node's time,
-/// without using a retry. Further ones count, which stops a task that kills every node.
+/// This many leases of a task may be lost on ephemeral nodes, at the end of a node's time, or
+/// before they have started, without using a retry. Further ones count, which stops a task that
+/// kills every node.
 inline constexpr std::uint8_t kMaxExcusedLosses = 10;
 
 /// Returns whether a transient node has used up its tries at a task.
@@ -40,6 +41,9 @@ inline constexpr std::uint8_t kMaxExcusedLosses = 10;
 
 /// Returns whether the node has said that it can never run the task, or is transient and avoided.
 [[nodiscard]] bool is_unfit(const Node& node, const Task& task);
+
+/// Returns the memory that the node offers, in whole MiB.
+[[nodiscard]] std::uint64_t memory_mb_of(const Node& node);
 
 /// Returns whether the node has enough memory for the task when it is idle.
 [[nodiscard]] bool has_memory(const Node& node, std::uint64_t needed_mb);

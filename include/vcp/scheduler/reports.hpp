@@ -45,7 +45,7 @@ enum class StorageDelay : std::uint8_t { under_way, failed };
 
 struct HeartbeatReply {
   NodePtr node;
-  std::vector<LeaseRef> cancelled;  ///< Leases that the node listed but does not hold.
+  std::vector<LeaseRef> cancelled;  ///< Leases that the node listed, and must drop.
 };
 
 /// The outcome of the coordinator's verification of a task.

@@ -15,6 +15,7 @@ struct OwnerPolicy {
   double weight = 1;  ///< The owner's share within a priority is proportional to this.
   std::uint64_t max_pending = UINT64_MAX;
   std::uint64_t max_running = UINT64_MAX;
+  std::uint8_t max_priority = 9;  ///< A task with a higher priority is treated as if it had this.
   // The coordinator, not the scheduler, enforces the following limits.
   std::uint64_t max_stored_bytes = UINT64_MAX;  ///< Bytes in the content store.
   std::uint64_t max_objects = UINT64_MAX;       ///< Modules, blobs, circuits and FL client tokens.
@@ -38,7 +39,7 @@ struct Settings {
   Duration fit_node_wait = std::chrono::hours(24);
   std::optional<Duration> forget_nodes_after = {};  ///< If set, nodes silent this long are removed.
   Strategy strategy = Strategy::weighted;           ///< Default for tasks that do not specify one.
-  Duration gang_patience{2'000};     ///< How long a gang waits before it reserves nodes.
+  Duration gang_patience{2'000};     ///< How long a task waits before it may reserve nodes.
   std::uint32_t trusted_after = 10;  ///< Consecutive confirmed results that adaptive quorums need.
   double recheck_cost = 1;    ///< For `automatic`: the cost of a recheck, relative to a node's run.
   double coalition = 0.01;    ///< For `automatic`: the fraction of nodes assumed to collude.

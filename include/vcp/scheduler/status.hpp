@@ -32,6 +32,8 @@ struct Counts {
   std::uint64_t verifying = 0;
   std::array<std::uint64_t, 4> nodes{};  ///< Indexed by NodeStatus.
   std::uint64_t cores = 0;               ///< CPU cores of all nodes that are not offline.
+  std::uint64_t threads = 0;             ///< Of the same nodes.
+  std::uint64_t memory_mb = 0;           ///< Of the same nodes.
   std::uint64_t health_micros = 0;       ///< Sum of all nodes' health scores, in millionths.
   std::uint64_t error_nanos = 0;         ///< Sum of all nodes' error rates, in billionths.
   std::uint64_t on_probation = 0;        ///< Nodes on probation.
@@ -42,6 +44,8 @@ struct Counts {
   struct Contribution {
     NodeStatus status = NodeStatus::online;
     std::uint64_t cores = 0;
+    std::uint64_t threads = 0;
+    std::uint64_t memory_mb = 0;
     std::uint64_t health_micros = 0;
     std::uint64_t error_nanos = 0;
     bool on_probation = false;
@@ -64,7 +68,7 @@ enum class WaitReason : std::uint8_t {
   eligible_nodes,
   free_slots,
   quota,
-  reservation,  ///< Suitable nodes are reserved for a gang, or this gang is still reserving nodes.
+  reservation,  ///< Nodes keep room for this task, or the free ones keep it for another.
   turn,
   other_tasks,  ///< Some of its predecessors have not ended.
 };
@@ -90,6 +94,7 @@ enum class Obstacle : std::uint8_t {
   probation,    ///< The task needs a confirmation, which a node on probation cannot give.
   excluded,     ///< The task itself rules it out.
   busy,         ///< It has no room for the task, or is paused.
+  reserved,     ///< It keeps its room for another task.
   not_asking,   ///< It has room, but is not asking for work.
   none,
 };
@@ -99,7 +104,8 @@ struct WaitStatus {
   WaitReason waiting_for = WaitReason::nothing;
   std::optional<std::uint64_t> position = {};  ///< Tasks ahead, by priority and submission order.
   std::optional<Time> until = {};              ///< The end of the back-off.
-  std::uint64_t nodes_reserved = 0;            ///< Nodes reserved for this gang so far.
+  std::vector<NodeId> reserved = {};           ///< The nodes that keep room for this task.
+  std::optional<std::uint8_t> capped_priority = {};  ///< Set if its own is above its owner's cap.
   std::vector<Epoch> preparing = {};  ///< Leases whose nodes are still downloading or compiling.
   std::vector<Epoch> queued = {};     ///< Leases that wait on their nodes for a thread.
   std::vector<TaskId> tasks_before = {};    ///< Tasks that must end first.
@@ -119,8 +125,8 @@ struct WaitStatus {
 
   /// Returns how many nodes could get the task, now or when they have room.
   [[nodiscard]] std::uint64_t eligible() const {
-    return nodes_with(Obstacle::busy) + nodes_with(Obstacle::not_asking) +
-           nodes_with(Obstacle::none);
+    return nodes_with(Obstacle::busy) + nodes_with(Obstacle::reserved) +
+           nodes_with(Obstacle::not_asking) + nodes_with(Obstacle::none);
   }
 };
 

@@ -24,7 +24,7 @@ bool has_tried(const Sibling& sibling, const NodeId& node) {
 }  // namespace
 
 std::optional<Handle> Lottery::draw(const Sibling& sibling, std::size_t needed) {
-  if (const Quorums* const quorums = sibling.entry.ticket.task_class.quorums.get()) {
+  if (const Quorums* const quorums = sibling.entry.ticket.task_class().quorums.get()) {
     if (draws_.governs(sibling.entry)) return draw_by_share(sibling, quorums->pool, needed);
   }
   const Handle limit = nodes_.handle_limit();

@@ -33,7 +33,7 @@ void Accounts::add_node(Handle node) {
 }
 
 void Accounts::remove_node(Handle node) {
-  for (TaskClass* const each : queues_.with_quorums()) {
+  for (TaskClass* const each : classes_.with_quorums()) {
     each->quorums->pool.erase(node);
     each->quorums->account->local_credit.erase(node);
   }
@@ -44,7 +44,7 @@ void Accounts::assign() {
   const std::uint64_t online = nodes_.counts().nodes[std::to_underlying(NodeStatus::online)];
   std::unordered_map<std::uint64_t, std::shared_ptr<Account>> by_pool;
   std::unordered_set<const Account*> taken;
-  for (TaskClass* const each : queues_.with_quorums()) {
+  for (TaskClass* const each : classes_.with_quorums()) {
     Quorums& quorums = *each->quorums;
     if (2 * quorums.pool.members().size() > online) {
       move(quorums, common_);
@@ -69,9 +69,9 @@ void Accounts::move(Quorums& quorums, const std::shared_ptr<Account>& account) c
 }
 
 void Accounts::note_backlogs() {
-  for (TaskClass* const each : queues_.with_quorums()) each->quorums->account->has_backlog = false;
-  for (TaskClass* const each : queues_.with_quorums()) {
-    if (each->heads.empty() || each->quorums->pool.is_mostly_ready()) continue;
+  for (TaskClass* const each : classes_.with_quorums()) each->quorums->account->has_backlog = false;
+  for (TaskClass* const each : classes_.with_quorums()) {
+    if (each->turns.empty() || each->quorums->pool.is_mostly_ready()) continue;
     each->quorums->account->has_backlog = true;
   }
 }

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "queues/queues.hpp"
+#include "queues/classes.hpp"
 #include "records/nodes.hpp"
 
 namespace vcp::scheduler {
@@ -18,7 +18,7 @@ namespace vcp::scheduler {
 /// must not spend elsewhere what they are allowed there.
 class Accounts {
  public:
-  Accounts(const Queues& queues, const Nodes& nodes) : queues_(queues), nodes_(nodes) {}
+  Accounts(const Classes& classes, const Nodes& nodes) : classes_(classes), nodes_(nodes) {}
 
   /// Makes room for a new node's handle. A handle keeps its open tasks when its node is removed.
   void add_node(Handle node);
@@ -50,7 +50,7 @@ class Accounts {
 
   void move(Quorums& quorums, const std::shared_ptr<Account>& account) const;
 
-  const Queues& queues_;
+  const Classes& classes_;
   const Nodes& nodes_;
   const std::shared_ptr<Account> common_ = std::make_shared<Account>(Account{.is_common = true});
   std::vector<std::vector<Opened>> opened_;  // Indexed by handle.

@@ -16,6 +16,9 @@ constexpr std::uint64_t kHalveAfterPerOpenTask = 8;
 /// A result earns nothing if another replica took more than this many times as long.
 constexpr int kMaxCreditedSpeedup = 10;
 
+/// Credit is paid only while there is at most one open dispute for this many nodes.
+constexpr std::uint64_t kNodesPerDispute = 16;
+
 constexpr Duration kDebtHalfLife = std::chrono::minutes(10);
 
 /// The weight of the earlier runs in the typical time, relative to the newest.
@@ -24,7 +27,7 @@ constexpr int kTypicalRunInertia = 15;
 }  // namespace
 
 void Credits::note_results(const TaskEntry& entry) {
-  const Quorums* const quorums = entry.ticket.task_class.quorums.get();
+  const Quorums* const quorums = entry.ticket.task_class().quorums.get();
   if (quorums == nullptr) return;
   const Task& task = *entry.record;
   const auto is_accepted = [](const NodeResult& each) {
@@ -53,10 +56,16 @@ void Credits::note_results(const TaskEntry& entry) {
 }
 
 /// Credit is paid once half of the nodes have earned some. Otherwise colluders could raise their
-/// shares by confirming each other at once, over and over, before any honest run has ended.
+/// shares by confirming each other at once, over and over, before any honest run has ended. It
+/// also waits while many results are disputed, because a node that lies at once is fastest of all
+/// until it is caught.
 void Credits::earn(Handle node, const Quorums& quorums) {
   ++quorums.account->unpaid[node];
-  if (2 * quorums.account->unpaid.size() > quorums.pool.members().size()) pay(quorums);
+  const std::size_t nodes = quorums.pool.members().size();
+  if (2 * quorums.account->unpaid.size() > nodes &&
+      kNodesPerDispute * quorums.account->disputed <= nodes) {
+    pay(quorums);
+  }
 }
 
 /// Credit earned in a class for a minority of the nodes counts only there. Otherwise a few nodes
@@ -91,7 +100,7 @@ void Credits::pay(const Quorums& quorums) {
 }
 
 void Credits::note_drop(const TaskEntry& entry, const NodeId& node) {
-  if (!entry.ticket.task_class.quorums) return;
+  if (!entry.ticket.task_class().quorums) return;
   if (const auto handle = nodes_.find(node)) nodes_.add_credit(*handle, -kCreditPerDrop);
 }
 

@@ -4,8 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "counter.hpp"
-#include "vcp/scheduler/constraints.hpp"
+#include "vcp/base/check.hpp"
 #include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
@@ -33,28 +32,30 @@ void Draws::add_node(Handle node) {
 }
 
 void Draws::remove_node(Handle node) {
+  release_kept(node, kCreditPerDrop);
   give_up(node);
   due_.erase(node);
   parts_.accounts.remove_node(node);
 }
 
-void Draws::update(Handle node, TaskClass& task_class, bool is_ready) {
-  const Node& record = parts_.nodes[node];
+void Draws::update(Handle node, TaskClass& task_class, bool suits, bool is_ready) {
   DrawPool& pool = task_class.quorums->pool;
-  if (parts_.presence.is_present(node) && has_memory(record, task_class.memory_mb) &&
-      meets(record, task_class.ready.constraints())) {
-    parts_.accounts.put(node, *task_class.quorums, is_ready);
-    if (is_ready && !lines_[node].tasks.empty()) due_.insert(node);
-  } else if (pool.contains(node)) {
-    pool.erase(node);
-    give_up(node, &task_class);
+  if (suits && parts_.presence.is_present(node)) {
+    return parts_.accounts.put(node, *task_class.quorums, is_ready);
   }
+  if (pool.contains(node)) release_kept(node, kCreditPerDrop);
+  pool.erase(node);
+  give_up(node, &task_class);  // A class that was split may have tasks there without the node.
+}
+
+void Draws::note_ready(Handle node) {
+  if (!lines_[node].tasks.empty()) due_.insert(node);
 }
 
 // --- Drawing
 
 bool Draws::governs(const TaskEntry& entry) const {
-  const Quorums* const quorums = entry.ticket.task_class.quorums.get();
+  const Quorums* const quorums = entry.ticket.task_class().quorums.get();
   if (quorums == nullptr || quorums->pool.is_one_party()) return false;
   const Task& task = *entry.record;
   const Replication policy = replication_of(task);
@@ -64,21 +65,31 @@ bool Draws::governs(const TaskEntry& entry) const {
          redraws(task.id) < kMaxRedraws;
 }
 
-std::optional<Handle> Draws::choose_first(const TaskClass& task_class) {
+std::optional<Handle> Draws::choose_first(
+    const TaskClass& task_class, const std::function<std::optional<Start>(Handle)>& start_on) {
   const Quorums& quorums = *task_class.quorums;
-  const ReadyNodes& ready = task_class.ready;
-  const auto is_ready = [&ready](Handle node) { return ready.contains(node); };
-  const auto is_due = [&](Handle node) {
-    return is_ready(node) && parts_.accounts.may_open(node, quorums);
+  const auto draw_among = [&](auto admits) {
+    return quorums.pool.draw(parts_.random, task_class.openings.all(), admits);
   };
-  if (const auto node = quorums.pool.draw(parts_.random, ready.all(), is_due)) return node;
+  for (const Start start : {Start::at_once, Start::prefetched}) {
+    if (task_class.openings.is_empty(start)) continue;
+    const auto is_due = [&](Handle node) {
+      return parts_.accounts.may_open(node, quorums) && start_on(node) == start;
+    };
+    if (const std::optional<Handle> node = draw_among(is_due)) return node;
+  }
   if (!quorums.pool.is_mostly_ready()) return std::nullopt;
-  return quorums.pool.draw(parts_.random, ready.all(), is_ready);
+  return draw_among([&](Handle node) { return start_on(node).has_value(); });
 }
 
 std::optional<Handle> Draws::draw(const Task& task, const QueueKey& key) {
-  const DrawPool& pool = key.task_class->quorums->pool;
+  const DrawPool& pool = key.task_class().quorums->pool;
   const auto is_allowed = [&](Handle node) { return !key.excludes(parts_.nodes[node]); };
+  if (const State* const state = find(task.id)) {
+    for (const Handle node : state->kept) {
+      if (pool.contains(node) && is_allowed(node)) return node;
+    }
+  }
   const std::vector<std::string> involved = parts_.nodes.owners_involved(task);
   // Other owners are preferred only while they could do the work that this brings them.
   if (2 * pool.weight(involved).all >= pool.weight().all) {
@@ -94,17 +105,18 @@ std::optional<Handle> Draws::draw(const Task& task, const QueueKey& key) {
 const std::vector<Handle>& Draws::draw_gang(const TaskEntry& gang,
                                             const std::vector<Handle>& reserved) {
   const Queue& queue = *gang.queue;
-  const DrawPool& pool = queue.task_class->quorums->pool;
+  const DrawPool& pool = queue.task_class().quorums->pool;
   State& state = tasks_[gang.record->id];
   if (!state.wait) state.wait = begin_wait(queue);
   // Its nodes are reserved only after `gang_patience`, and need not keep a slot free before.
   const bool is_late =
+      reserved.size() < queue.width &&
       parts_.clock.now() >= state.wait->since + 2 * parts_.settings.gang_patience &&
       is_overdue(gang, *state.wait, state.wait->since);
   std::vector<Handle> nodes = std::move(state.wait->nodes);
   std::erase_if(nodes, [&](Handle node) {
     if (std::ranges::find(reserved, node) != reserved.end()) return false;
-    return !pool.contains(node) || (is_late && !queue.task_class->ready.contains(node));
+    return !pool.contains(node) || (is_late && !pool.is_ready(node));
   });
   if (is_late) {
     state.wait = begin_wait(queue);
@@ -122,16 +134,41 @@ const std::vector<Handle>& Draws::draw_gang(const TaskEntry& gang,
   return state.wait->nodes = std::move(nodes);
 }
 
+bool Draws::may_reserve(const TaskEntry& entry, Handle node, const std::vector<Handle>& reserved) {
+  if (entry.queue->width > 1) return std::ranges::count(draw_gang(entry, reserved), node) > 0;
+  if (entry.queue->only) return true;
+  // A further replica is protected in the line of its node.
+  return entry.record->started == 0 &&
+         parts_.accounts.may_open(node, *entry.ticket.task_class().quorums);
+}
+
+void Draws::keep(const TaskEntry& entry, Handle node) {
+  const TaskId& id = entry.record->id;
+  if (lines_[node].kept.insert(id).second) tasks_[id].kept.push_back(node);
+}
+
+void Draws::release_kept(Handle node, std::int32_t price) {
+  for (const TaskId& id : std::exchange(lines_[node].kept, {})) {
+    std::erase(tasks_.at(id).kept, node);
+    parts_.nodes.add_credit(node, -price);
+  }
+}
+
 // --- Lines
 
 Draws::Wait Draws::begin_wait(const QueueKey& key) const {
-  const Quorums& quorums = *key.task_class->quorums;
+  Wait wait{.excluded_owners = key.excluded_owners};
+  restart(wait, key.task_class());
+  return wait;
+}
+
+void Draws::restart(Wait& wait, const TaskClass& task_class) const {
+  const Quorums& quorums = *task_class.quorums;
   const std::uint64_t turnover =
       std::max<std::uint64_t>(quorums.account->open, quorums.pool.members().size());
-  return {.since = parts_.clock.now(),
-          .account = quorums.account,
-          .closed_limit = quorums.account->closed + 2 * turnover,
-          .excluded_owners = key.excluded_owners};
+  wait.since = parts_.clock.now();
+  wait.account = quorums.account;
+  wait.closed_limit = quorums.account->closed + 2 * turnover;
 }
 
 void Draws::line_up(TaskEntry& entry, Handle node, const QueueKey& key) {
@@ -139,7 +176,8 @@ void Draws::line_up(TaskEntry& entry, Handle node, const QueueKey& key) {
   state.wait = begin_wait(key);
   state.wait->nodes = {node};
   state.is_in_line = true;
-  ++entry.ticket.task_class.pending;
+  parts_.classes.count_use(entry.ticket.needs, 1);
+  parts_.nodes.mark_stale(node);  // The first task in its line has a claim on it.
   if (lines_[node].tasks.empty())
     reviews_.set(parts_.clock.now() + parts_.settings.min_draw_wait, node);
   lines_[node].tasks.push_back(&entry);
@@ -151,7 +189,7 @@ void Draws::line_up(TaskEntry& entry, Handle node, const QueueKey& key) {
 /// quota, and only a node that is always idle could complete a quorum.
 bool Draws::hold_quota(const TaskEntry& entry, State& state) {
   if (state.holds_quota || entry.record->status != TaskStatus::pending) return true;
-  Owner& owner = entry.ticket.owner;
+  Owner& owner = entry.ticket.owner();
   if (owner.running >= owner.policy.max_running) return false;
   parts_.queues.count(owner, TaskStatus::running, 1);
   state.holds_quota = true;
@@ -174,7 +212,7 @@ bool Draws::stays_in_line(TaskEntry& entry, const QueueKey& key) {
 }
 
 void Draws::leave_line(TaskEntry& entry) {
-  if (!entry.ticket.task_class.quorums) return;
+  if (!entry.ticket.task_class().quorums) return;
   undrawn_.erase(entry.record->id);
   const std::optional<Handle> node = awaited_node(entry);
   if (!node) return;
@@ -182,9 +220,10 @@ void Draws::leave_line(TaskEntry& entry) {
   state.is_in_line = false;
   state.wait.reset();
   if (std::exchange(state.holds_quota, false)) {
-    parts_.queues.count(entry.ticket.owner, TaskStatus::running, -1);
+    parts_.queues.count(entry.ticket.owner(), TaskStatus::running, -1);
   }
-  adjust(entry.ticket.task_class.pending, -1);
+  parts_.classes.count_use(entry.ticket.needs, -1);
+  parts_.nodes.mark_stale(*node);
   std::deque<TaskEntry*>& line = lines_[*node].tasks;
   line.erase(std::ranges::find(line, &entry));
   if (line.empty()) reviews_.drop(*node);
@@ -205,9 +244,11 @@ TaskEntry* Draws::take_undrawn() {
 
 /// Empties the node's line, or takes the tasks of one class out of it.
 void Draws::give_up(Handle node, const TaskClass* only) {
-  const std::deque<TaskEntry*> line = lines_[node].tasks;
-  for (TaskEntry* const entry : line) {
-    if (only != nullptr && &entry->ticket.task_class != only) continue;
+  std::vector<TaskEntry*> leaving;
+  for (TaskEntry* const entry : lines_[node].tasks) {
+    if (only == nullptr || &entry->ticket.task_class() == only) leaving.push_back(entry);
+  }
+  for (TaskEntry* const entry : leaving) {
     leave_line(*entry);
     ++tasks_.at(entry->record->id).redraws;
     ++all_redraws_;
@@ -218,25 +259,33 @@ void Draws::give_up(Handle node, const TaskClass* only) {
 /// A wait is measured against the rest of the mesh, and never against the task's other replica,
 /// whose node could then force a new draw by answering at once.
 bool Draws::is_overdue(const TaskEntry& entry, const Wait& wait, Time last_progress) const {
-  const Quorums& quorums = *entry.ticket.task_class.quorums;
+  const Quorums& quorums = *entry.ticket.task_class().quorums;
   const Duration waited = parts_.clock.now() - wait.since;
   if (waited < parts_.settings.min_draw_wait) return false;
   if (wait.account->closed >= wait.closed_limit) return true;
   if (parts_.clock.now() - last_progress >= time_limit(*entry.record)) return true;
-  // The fewer nodes are ready, the more a new draw would favour those that always are.
+  // The fewer nodes are ready, the more a new draw would favour those that always are. A
+  // minority must not bring one about, however quickly it finishes tasks.
   const double ready = quorums.pool.weight(wait.excluded_owners).ready_part();
+  if (ready <= 0.5) return false;
   const Duration usual_wait = quorums.account->closed == 0
                                   ? parts_.settings.min_draw_wait
                                   : std::max(2 * quorums.account->typical_run, kShortestUsualWait);
   return waited * (ready * ready * ready) >= usual_wait;
 }
 
-void Draws::advance() {
+void Draws::advance(const std::function<bool(Handle)>& is_reserved) {
   while (const auto node = reviews_.take_due(parts_.clock.now())) {
     const Line& line = lines_[*node];
+    if (is_reserved(*node)) {
+      for (const TaskEntry* const entry : line.tasks) {
+        restart(*tasks_.at(entry->record->id).wait, entry->ticket.task_class());
+      }
+    }
     const TaskEntry& first = *line.tasks.front();
     const Wait& wait = *tasks_.at(first.record->id).wait;
     if (is_overdue(first, wait, std::max(wait.since, line.last_served))) {
+      release_kept(*node, 0);
       give_up(*node);
       parts_.presence.suspend(*node);
       parts_.nodes.add_credit(*node, -kCreditPerDrop);
@@ -256,9 +305,10 @@ std::optional<Time> Draws::next_event() const {
 // --- Tasks
 
 void Draws::note_start(const TaskEntry& entry, Handle node) {
-  Quorums* const quorums = entry.ticket.task_class.quorums.get();
+  Quorums* const quorums = entry.ticket.task_class().quorums.get();
   if (quorums == nullptr) return;
   State& state = tasks_[entry.record->id];
+  if (std::erase(state.kept, node) > 0) lines_[node].kept.erase(entry.record->id);
   if (state.is_in_line) {
     lines_[node].last_served = parts_.clock.now();
   } else {
@@ -268,20 +318,32 @@ void Draws::note_start(const TaskEntry& entry, Handle node) {
   state.account = quorums->account;
   state.first_node = node;
   parts_.accounts.open(node, *quorums);
-  ++quorums->open;
+  parts_.classes.count_use(entry.ticket.needs, 1);
+}
+
+void Draws::note_dispute(const TaskId& id) {
+  const auto found = tasks_.find(id);
+  if (found == tasks_.end() || !found->second.account) return;
+  if (!std::exchange(found->second.is_disputed, true)) ++found->second.account->disputed;
 }
 
 void Draws::note_progress(const TaskId& id) {
-  if (const auto found = tasks_.find(id); found != tasks_.end()) found->second.redraws = 0;
+  const auto found = tasks_.find(id);
+  if (found == tasks_.end()) return;
+  found->second.redraws = 0;
+  if (std::exchange(found->second.is_disputed, false)) --found->second.account->disputed;
 }
 
 void Draws::forget(const TaskEntry& entry) {
-  Quorums* const quorums = entry.ticket.task_class.quorums.get();
+  Quorums* const quorums = entry.ticket.task_class().quorums.get();
   if (quorums == nullptr) return;
   const auto state = tasks_.extract(entry.record->id);
-  if (!state || !state.mapped().account) return;
+  if (!state) return;
+  for (const Handle node : state.mapped().kept) lines_[node].kept.erase(state.key());
+  if (!state.mapped().account) return;
+  if (state.mapped().is_disputed) --state.mapped().account->disputed;
   parts_.accounts.close(state.mapped().first_node, *state.mapped().account);
-  adjust(quorums->open, -1);
+  parts_.classes.count_use(entry.ticket.needs, -1);
 }
 
 std::uint32_t Draws::redraws(const TaskId& id) const {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -35,6 +36,7 @@ class Draws {
     const Settings& settings;
     const StepClock& clock;
     Random& random;
+    Classes& classes;
     Queues& queues;
     Nodes& nodes;
     Presence& presence;
@@ -49,7 +51,10 @@ class Draws {
   void remove_node(Handle node);
 
   /// Updates the node's entry in the pool of a class that has `quorums`.
-  void update(Handle node, TaskClass& task_class, bool is_ready);
+  void update(Handle node, TaskClass& task_class, bool suits, bool is_ready);
+
+  /// Records that the node asks for work, and may be able to take the first task in its line.
+  void note_ready(Handle node);
 
   // --- Drawing
 
@@ -57,8 +62,10 @@ class Draws {
   /// one party has all nodes, that would cost time and protect nobody.
   [[nodiscard]] bool governs(const TaskEntry& entry) const;
 
-  /// Chooses one of the ready nodes for a task that has never been leased.
-  [[nodiscard]] std::optional<Handle> choose_first(const TaskClass& task_class);
+  /// Chooses one of the ready nodes for a task that has never been leased. `start_on` says how it
+  /// would start on a node, if at all.
+  [[nodiscard]] std::optional<Handle> choose_first(
+      const TaskClass& task_class, const std::function<std::optional<Start>(Handle)>& start_on);
 
   /// Draws the node for a further replica of a task.
   [[nodiscard]] std::optional<Handle> draw(const Task& task, const QueueKey& key);
@@ -67,6 +74,14 @@ class Draws {
   /// it waiting are replaced, unless they are `reserved`. There may be too few.
   [[nodiscard]] const std::vector<Handle>& draw_gang(const TaskEntry& gang,
                                                      const std::vector<Handle>& reserved);
+
+  /// Returns whether a queued task could get the node by the rules above, and so may reserve it.
+  [[nodiscard]] bool may_reserve(const TaskEntry& entry, Handle node,
+                                 const std::vector<Handle>& reserved);
+
+  /// Makes a node that has returned a prefetched replica the next one that is drawn for the task.
+  /// If the node leaves instead, it pays as for a replica that it has dropped.
+  void keep(const TaskEntry& entry, Handle node);
 
   // --- Lines
 
@@ -95,14 +110,18 @@ class Draws {
   /// Returns the next task whose drawn node was given up. The caller must queue it.
   [[nodiscard]] TaskEntry* take_undrawn();
 
-  /// Gives up on the nodes that have kept their lines waiting for too long.
-  void advance();
+  /// Gives up on the nodes that have kept their lines waiting for too long. A node is not to blame
+  /// while it `is_reserved`, or a submitter could win new draws by reserving the honest nodes.
+  void advance(const std::function<bool(Handle)>& is_reserved);
   [[nodiscard]] std::optional<Time> next_event() const;
 
   // --- Tasks
 
   /// Records that the task is about to be leased to `node`, and maybe to others.
   void note_start(const TaskEntry& entry, Handle node);
+
+  /// Records that two results of the task differ, until it ends or reaches a verified state.
+  void note_dispute(const TaskId& id);
 
   /// Lets a task that has reached a verified state wait for drawn nodes as a new one would.
   void note_progress(const TaskId& id);
@@ -119,7 +138,7 @@ class Draws {
   struct Wait {
     std::vector<Handle> nodes = {};  ///< One, except for a gang.
     Time since = {};
-    std::shared_ptr<const Account> account;
+    std::shared_ptr<const Account> account = {};
     std::uint64_t closed_limit = 0;  ///< It is overdue once the account has closed this many tasks.
     std::vector<std::string> excluded_owners = {};
   };
@@ -128,7 +147,9 @@ class Draws {
     std::shared_ptr<Account> account;  ///< Where it counts as open, if it does.
     Handle first_node = 0;
     std::optional<Wait> wait;
+    std::vector<Handle> kept;  ///< See `keep`.
     std::uint32_t redraws = 0;
+    bool is_disputed = false;  ///< It counts as such in `account`.
     bool is_in_line = false;
     bool holds_quota = false;  ///< It is pending, and counts among its owner's running tasks.
   };
@@ -136,13 +157,16 @@ class Draws {
   struct Line {
     std::deque<TaskEntry*> tasks;
     Time last_served;
+    std::set<TaskId> kept;  ///< See `keep`.
   };
 
   [[nodiscard]] const State* find(const TaskId& id) const;
   [[nodiscard]] Wait begin_wait(const QueueKey& key) const;
+  void restart(Wait& wait, const TaskClass& task_class) const;
   [[nodiscard]] bool is_overdue(const TaskEntry& entry, const Wait& wait, Time last_progress) const;
   [[nodiscard]] bool hold_quota(const TaskEntry& entry, State& state);
   void give_up(Handle node, const TaskClass* only = nullptr);
+  void release_kept(Handle node, std::int32_t price);
 
   const Parts parts_;
   std::unordered_map<TaskId, State> tasks_;

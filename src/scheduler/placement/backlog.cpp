@@ -38,7 +38,6 @@ void Backlog::enqueue(TaskEntry& entry) {
   const std::optional<Time> avoids_until = avoid_tried_nodes(entry, key);
   if (parts_.draws.stays_in_line(entry, key)) return;
   if (avoids_until) avoidances_.set(*avoids_until, task.id);
-  if (key.width > 1) parts_.gangs.wait(task.id);
   entry.queue = parts_.queues.add(task.id, key);
 }
 
@@ -52,11 +51,11 @@ QueueKey Backlog::key_for(const TaskEntry& entry) const {
 // Every submission comes here. Inlining lets the rules share one reading of the task's policy.
 [[gnu::flatten]] QueueKey Backlog::strict_key_for(const TaskEntry& entry) const {
   const Task& task = *entry.record;
-  return {.owner = &entry.ticket.owner,
-          .task_class = &entry.ticket.task_class,
-          .inverse_priority = inverse_priority(*task.spec),
+  return {.share = &entry.ticket.share,
+          .needs = &entry.ticket.needs,
           .width = nodes_needed(task),
           .continuing = task.status == TaskStatus::running,
+          .needs_thread = needs_free_thread(task),
           .excluded = barred_nodes(task),
           .excluded_owners = barred_owners(task),
           .excludes_transient = avoids_transient_nodes(task),
@@ -214,7 +213,7 @@ void Backlog::dequeue(TaskEntry& entry) {
   parts_.draws.leave_line(entry);
   back_offs_.drop(id);
   avoidances_.drop(id);
-  parts_.gangs.forget(entry);
+  parts_.reservations.forget(entry);
 }
 
 void Backlog::update_queue(TaskEntry& entry) {

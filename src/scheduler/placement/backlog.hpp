@@ -8,10 +8,10 @@
 #include "clock.hpp"
 #include "draws/draws.hpp"
 #include "draws/presence.hpp"
-#include "gangs.hpp"
 #include "queues/queues.hpp"
 #include "records/nodes.hpp"
 #include "records/tasks.hpp"
+#include "reservations.hpp"
 #include "timers.hpp"
 #include "vcp/scheduler/settings.hpp"
 
@@ -28,7 +28,7 @@ class Backlog {
     Tasks& tasks;
     const Presence& presence;
     Draws& draws;
-    Gangs& gangs;
+    Reservations& reservations;
   };
   explicit Backlog(const Parts& parts) : parts_(parts) {}
 

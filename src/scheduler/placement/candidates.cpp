@@ -3,15 +3,24 @@
 
 #include <algorithm>
 
-#include "counter.hpp"
-#include "vcp/base/check.hpp"
+#include "vcp/model/replication.hpp"
 #include "vcp/scheduler/constraints.hpp"
 
 namespace vcp::scheduler {
 namespace {
 
+using Slot = Openings::Slot;
+
 /// How many nodes are examined in the search for one that suits a task better.
 constexpr std::size_t kMaxSamples = 32;
+
+/// Calls `visit(slot)` with some of the slots, from a random one on, until it returns false.
+void sample(const std::vector<Slot>& all, Random& random, auto visit) {
+  const std::size_t start = random.below(all.size());
+  for (std::size_t i = 0; i < std::min(all.size(), kMaxSamples); ++i) {
+    if (!visit(all[(start + i) % all.size()])) return;
+  }
+}
 
 }  // namespace
 
@@ -21,229 +30,191 @@ void Candidates::add_node(Handle node) {
   if (node >= by_node_.size()) by_node_.resize(node + 1);
 }
 
-void Candidates::remove_node(Handle node) {
-  refresh(node);
-  VCP_CHECK(!by_node_[node].ready && by_node_[node].reserved_slots == 0);
-}
-
-bool Candidates::has_free_slot(Handle node) const {
-  const Availability& own = by_node_[node];
-  const Node& record = parts_.nodes[node];
-  return own.withheld == 0 && accepts_work(record) && record.slots_free() > own.reserved_slots;
-}
-
-bool Candidates::has_memory_for(Handle node, const TaskClass& task_class) const {
-  const Node& record = parts_.nodes[node];
-  return has_memory(record, record.memory_with(task_class.memory_mb) + by_node_[node].reserved_mb);
-}
+void Candidates::remove_node(Handle node) { set_claimed(node, std::nullopt); }
 
 void Candidates::refresh() {
-  while (const auto node = parts_.nodes.take_stale()) refresh(*node);
+  while (true) {
+    while (const auto node = parts_.nodes.take_stale())
+      refresh(*node, parts_.matches.update(*node));
+    TaskClass* const fresh = parts_.classes.take_unindexed();
+    if (fresh == nullptr) return;
+    for (const Handle node : parts_.matches.index(*fresh)) {
+      refresh(node, parts_.matches.of(node).last(1));
+    }
+  }
 }
 
-void Candidates::refresh(Handle node) {
-  const bool ready = parts_.polls.wants_lease(node) && has_free_slot(node);
-  for (TaskClass* const each : parts_.queues.with_quorums()) refresh_pool(node, *each, ready);
-  if (!ready && !by_node_[node].ready) return;
-  for (TaskClass* const each : parts_.queues.indexed()) {
-    if (ready && has_memory_for(node, *each)) {
-      parts_.nodes.put_into(each->ready, node);
+void Candidates::refresh(Handle node, std::span<const Match> matches) {
+  std::optional<Room> room;
+  if (parts_.polls.wants_lease(node)) room = parts_.rooms.unclaimed(node);
+  if (!parts_.classes.with_quorums().empty()) {
+    parts_.presence.update(node, room.has_value());
+    if (room) parts_.draws.note_ready(node);
+  }
+  set_claimed(node, room ? parts_.rooms.last_claim(node) : std::nullopt);
+  if (room && room->start == Start::prefetched) parts_.prefetch.watch(node);
+  if (by_node_[node].last_claim) room = parts_.rooms.beside_claims(node, *room, {});
+
+  for (const Match& match : matches) {
+    TaskClass& task_class = *match.task_class;
+    const bool is_open = room && match.suits;
+    if (is_open) {
+      parts_.nodes.put_into(task_class.openings, match.slot, node, *room);
+      parts_.queues.wake(task_class);
     } else {
-      each->ready.erase(node);
+      task_class.openings.erase(match.slot);
     }
-  }
-  by_node_[node].ready = ready;
-}
-
-void Candidates::refresh_pool(Handle node, TaskClass& task_class, bool ready) {
-  parts_.presence.update(node, ready);
-  parts_.draws.update(node, task_class, ready && has_memory_for(node, task_class));
-}
-
-void Candidates::index_new_classes() {
-  while (TaskClass* const fresh = parts_.queues.take_unindexed()) {
-    for (Handle node = 0; node < by_node_.size(); ++node) {
-      if (by_node_[node].ready && has_memory_for(node, *fresh))
-        parts_.nodes.put_into(fresh->ready, node);
-      if (fresh->quorums && parts_.nodes.is_in_use(node))
-        refresh_pool(node, *fresh, by_node_[node].ready);
-    }
+    if (!task_class.quorums) continue;
+    parts_.draws.update(node, task_class, match.suits,
+                        /*is_ready=*/is_open && room->memory_mb >= task_class.largest_mb);
   }
 }
 
-/// Removes a node from one index until the next `refresh`.
-void Candidates::set_aside(ReadyNodes& ready, Handle node) {
-  if (!ready.contains(node)) return;
-  ready.erase(node);
-  parts_.nodes.mark_stale(node);
+void Candidates::set_claimed(Handle node, std::optional<Precedence> last_claim) {
+  std::optional<Precedence>& listed = by_node_[node].last_claim;
+  if (listed == last_claim) return;
+  if (listed) claimed_.erase({*listed, node});
+  if (last_claim) claimed_.emplace(*last_claim, node);
+  listed = last_claim;
 }
 
-void Candidates::set_aside_excluded(const Queue& queue) {
-  ReadyNodes& ready = queue.task_class->ready;
-  for (const NodeId& id : queue.excluded) {
-    if (const auto node = parts_.nodes.find(id)) set_aside(ready, *node);
+// --- Room
+
+bool Candidates::may_have_room(const TaskClass& task_class, std::uint8_t inverse_priority) const {
+  const Openings& openings = task_class.openings;
+  if (openings.all().empty()) return false;
+  // A further replica needs no room to enter the line of a drawn node.
+  if (task_class.quorums) return true;
+  const std::uint64_t smallest_mb = task_class.sizes.begin()->first;
+  return openings.largest_room(Start::at_once) >= smallest_mb ||
+         openings.largest_room(Start::prefetched) >= smallest_mb ||
+         (!claimed_.empty() && claimed_.begin()->first.inverse_priority > inverse_priority);
+}
+
+std::uint64_t Candidates::largest_room(const Queue& queue) {
+  const Openings& openings = queue.task_class().openings;
+  return std::max(openings.largest_room(Start::at_once),
+                  queue.needs_thread ? 0 : openings.largest_room(Start::prefetched));
+}
+
+std::optional<Start> Candidates::start_on(Handle node, const TaskEntry& entry,
+                                          Precedence precedence) const {
+  const bool is_gang = entry.queue != nullptr && entry.queue->width > 1;
+  const bool asks = is_gang ? parts_.polls.is_polling(node) : parts_.polls.wants_lease(node);
+  if (!asks || !parts_.matches.suits(node, entry.ticket.task_class()) ||
+      (entry.queue != nullptr && entry.queue->excludes(parts_.nodes[node]))) {
+    return std::nullopt;
   }
-  if (queue.excluded_owners.empty() && !queue.excludes_transient && !queue.excludes_probation &&
-      queue.relatives.empty() && queue.time_need.seconds == 0) {
-    return;
-  }
-  const std::vector<Handle> all = ready.all();
-  for (const Handle node : all) {
-    if (queue.excludes(parts_.nodes[node])) set_aside(ready, node);
-  }
+  return parts_.rooms.start_of(node, entry, precedence);
+}
+
+bool Candidates::is_idle_for(Handle node, const TaskEntry& entry) const {
+  return parts_.polls.wants_lease(node) &&
+         parts_.rooms.start_of(node, entry, usual_precedence(entry)) == Start::at_once;
 }
 
 // --- Picking nodes
 
-bool Candidates::may_have_nodes_for(const Queue& queue) const {
-  const std::size_t between_polls = queue.width > 1 ? parts_.polls.recent_pollers().size() : 0;
-  return queue.task_class->ready.size() + between_polls >= queue.width;
-}
-
-std::vector<Handle> Candidates::pick(const TaskEntry& entry) {
-  const Task& task = *entry.record;
+std::vector<Handle> Candidates::pick(const TaskEntry& entry, Precedence precedence,
+                                     const std::vector<Handle>& reserved) {
   const Queue& queue = *entry.queue;
-  ReadyNodes& ready = queue.task_class->ready;
-  set_aside_excluded(queue);
+  const std::size_t between_polls = queue.width > 1 ? parts_.polls.recent_pollers().size() : 0;
+  Pick pick{entry, precedence};
+  ++picks_;
   if (parts_.draws.governs(entry)) {
-    std::vector<Handle> drawn;
-    if (queue.width > 1) {
-      drawn = available_of_drawn(entry, {});
-    } else if (const std::optional<Handle> first = parts_.draws.choose_first(*queue.task_class)) {
-      drawn.push_back(*first);
+    pick_drawn(pick, reserved);
+  } else if (queue.task_class().openings.all().size() + between_polls >= queue.width) {
+    pick_open(pick, Start::at_once);
+    if (queue.width > 1 && !pick.is_complete()) {
+      parts_.polls.prune_recent_pollers();
+      for (const Handle node : parts_.polls.recent_pollers()) {
+        pick_if_able(pick, node, Start::at_once);
+      }
     }
-    if (drawn.size() < queue.width) drawn.clear();
-    return drawn;
+    if (!queue.needs_thread) pick_open(pick, Start::prefetched);
   }
-  std::vector<Handle> more;
-  if (queue.width > 1 && ready.size() < queue.width) more = recent_pollers_for(queue);
-  std::vector<Handle> chosen;
-  if (ready.size() + more.size() < queue.width) return chosen;
-  while (chosen.size() < queue.width && ready.size() > 0) {
-    chosen.push_back(choose(task, *queue.task_class));
-    if (chosen.size() < queue.width) ready.erase(chosen.back());
-  }
-  const std::size_t missing = queue.width - chosen.size();
-  chosen.insert(chosen.end(), more.begin(), more.begin() + static_cast<std::ptrdiff_t>(missing));
-  for (const Handle node : chosen) {
-    VCP_CHECK(has_memory_for(node, *queue.task_class));
-    parts_.nodes.mark_stale(node);
-  }
-  return chosen;
+  if (!pick.is_complete()) pick.nodes.clear();
+  return std::move(pick.nodes);
 }
 
-bool Candidates::is_idle_for(Handle node, const TaskClass& task_class) const {
-  return parts_.polls.wants_lease(node) &&
-         parts_.nodes[node].leases < parts_.nodes[node].registration.threads &&
-         has_room_for(node, task_class);
-}
-
-/// Returns the nodes that could run a queue's tasks and are between two polls. Using them means
-/// that a gang does not have to wait until all its nodes poll at the same time.
-std::vector<Handle> Candidates::recent_pollers_for(const Queue& queue) {
-  parts_.polls.prune_recent_pollers();
-  std::vector<Handle> suitable;
-  for (const Handle node : parts_.polls.recent_pollers()) {
-    if (has_room_for(node, *queue.task_class) && !queue.excludes(parts_.nodes[node]) &&
-        meets(parts_.nodes[node], queue.task_class->ready.constraints())) {
-      suitable.push_back(node);
-    }
-  }
-  return suitable;
-}
-
-/// Returns the nodes that were drawn for a gang, are not `reserved` yet, and could start it now.
-std::vector<Handle> Candidates::available_of_drawn(const TaskEntry& gang,
-                                                   const std::vector<Handle>& reserved) {
-  std::vector<Handle> nodes = parts_.draws.draw_gang(gang, reserved);
-  std::erase_if(nodes, [&](Handle node) {
-    return std::ranges::find(reserved, node) != reserved.end() || !parts_.polls.is_polling(node) ||
-           !has_room_for(node, gang.ticket.task_class) || gang.queue->excludes(parts_.nodes[node]);
-  });
-  return nodes;
-}
-
-Handle Candidates::choose(const Task& task, TaskClass& task_class) {
-  ReadyNodes& ready = task_class.ready;
-  const Handle chosen = replication_of(task).votes()
-                            ? choose_unrelated(task, ready.all())
-                            : ready.choose(parts_.random, parts_.nodes.regions());
-  // Declaring much time must not get one party into the quorums of others.
-  if (task_class.quorums && !task_class.quorums->pool.is_one_party()) return chosen;
-  return prefer_more_time(chosen, time_limit(task), ready.all());
-}
-
-/// Replaces a node that may end before the task does by one that has a free thread and more time.
-Handle Candidates::prefer_more_time(Handle chosen, Duration limit, const std::vector<Handle>& all) {
-  if (parts_.nodes[chosen].has_time(limit)) return chosen;
-  const auto time_of = [&](Handle node) { return parts_.nodes[node].time_left.value_or(limit); };
-  const std::size_t start = parts_.random.below(all.size());
-  for (std::size_t i = 0; i < std::min(all.size(), kMaxSamples) && time_of(chosen) < limit; ++i) {
-    const Handle node = all[(start + i) % all.size()];
-    const bool has_free_thread =
-        parts_.nodes[node].leases < parts_.nodes[node].registration.threads;
-    if (has_free_thread && time_of(node) > time_of(chosen)) chosen = node;
-  }
-  return chosen;
-}
-
-/// Picks a random node, if possible of an owner that is not yet involved in the task.
-Handle Candidates::choose_unrelated(const Task& task, const std::vector<Handle>& all) {
-  const std::vector<std::string> involved = parts_.nodes.owners_involved(task);
-  const std::size_t start = parts_.random.below(all.size());
-  for (std::size_t i = 0; i < std::min(all.size(), kMaxSamples); ++i) {
-    const Handle node = all[(start + i) % all.size()];
-    if (!std::ranges::binary_search(involved, parts_.nodes[node].registration.owner)) return node;
-  }
-  return all[start];
-}
-
-// --- Reserving nodes
-
-void Candidates::reserve(const TaskEntry& gang, std::vector<Handle>& reserved) {
-  const Queue& queue = *gang.queue;
-  ReadyNodes& ready = queue.task_class->ready;
-  if (ready.size() == 0 && parts_.polls.recent_pollers().empty()) return;
-  const auto keep = [&](Handle node) {
-    ++by_node_[node].reserved_slots;
-    by_node_[node].reserved_mb += queue.task_class->memory_mb;
-    parts_.nodes.mark_stale(node);
-    reserved.push_back(node);
-  };
-  if (parts_.draws.governs(gang)) {
-    for (const Handle node : available_of_drawn(gang, reserved)) {
-      if (reserved.size() < queue.width) keep(node);
-    }
-    // The order in which the nodes became free must not decide which of them share a rank.
-    for (std::size_t i = reserved.size(); reserved.size() == queue.width && i > 1; --i) {
-      std::swap(reserved[i - 1], reserved[parts_.random.below(i)]);
-    }
+void Candidates::pick_drawn(Pick& pick, const std::vector<Handle>& reserved) {
+  if (pick.entry.queue->width == 1) {
+    const auto start = [&](Handle node) { return start_on(node, pick.entry, pick.precedence); };
+    const auto first = parts_.draws.choose_first(pick.entry.ticket.task_class(), start);
+    if (first) pick.nodes.push_back(*first);
     return;
   }
-  for (const Handle node : reserved) set_aside(ready, node);
-  set_aside_excluded(queue);
-  while (reserved.size() < queue.width && ready.size() > 0) {
-    keep(choose(*gang.record, *queue.task_class));
-    ready.erase(reserved.back());
+  for (const Handle node : parts_.draws.draw_gang(pick.entry, reserved)) {
+    pick_if_able(pick, node, Start::at_once);
   }
-  if (reserved.size() == queue.width) return;
-  for (const Handle node : recent_pollers_for(queue)) {
-    const bool known = std::ranges::find(reserved, node) != reserved.end();
-    if (!known && reserved.size() < queue.width) keep(node);
+  // Which nodes outlasted a new draw must not decide which of them share a rank.
+  for (std::size_t i = pick.nodes.size(); pick.is_complete() && i > 1; --i) {
+    std::swap(pick.nodes[i - 1], pick.nodes[parts_.random.below(i)]);
   }
 }
 
-void Candidates::release(Handle node, std::uint64_t memory_mb) {
-  adjust(by_node_[node].reserved_slots, -1);
-  by_node_[node].reserved_mb -= memory_mb;
-  parts_.nodes.mark_stale(node);
-}
-
-void Candidates::withhold(const std::vector<Handle>& nodes, int step) {
-  for (const Handle node : nodes) {
-    adjust(by_node_[node].withheld, step);
+/// Each node that is looked at leaves the openings, until the next `refresh`.
+void Candidates::pick_open(Pick& pick, Start start) {
+  const Queue& queue = *pick.entry.queue;
+  Openings& openings = queue.task_class().openings;
+  const auto select_one = [&](ReadyNodes& ready) { return select(pick.entry, ready); };
+  while (!pick.is_complete()) {
+    const std::optional<Slot> slot = openings.choose({start, queue.needs->memory_mb}, select_one);
+    if (!slot) return pick_claimed(pick, start);
+    const Handle node = openings.node_in(*slot);
+    if (!queue.excludes(parts_.nodes[node])) {
+      by_node_[node].picked_in = picks_;
+      pick.nodes.push_back(node);
+    }
+    if (pick.is_complete()) return;
+    openings.erase(*slot);
     parts_.nodes.mark_stale(node);
   }
+}
+
+/// The openings have only the room that all claims leave, but a task may go before some of those.
+void Candidates::pick_claimed(Pick& pick, Start start) {
+  for (const auto& [last_claim, node] : claimed_) {
+    if (pick.is_complete() || last_claim < pick.precedence) return;
+    pick_if_able(pick, node, start);
+  }
+}
+
+void Candidates::pick_if_able(Pick& pick, Handle node, Start start) {
+  if (pick.is_complete() || by_node_[node].picked_in == picks_) return;
+  if (start_on(node, pick.entry, pick.precedence) != start) return;
+  by_node_[node].picked_in = picks_;
+  pick.nodes.push_back(node);
+}
+
+Slot Candidates::select(const TaskEntry& entry, ReadyNodes& ready) {
+  const Task& task = *entry.record;
+  const TaskClass& task_class = entry.ticket.task_class();
+  const auto record_of = [&](Slot slot) -> const Node& {
+    return parts_.nodes[task_class.openings.node_in(slot)];
+  };
+  Slot chosen = 0;
+  if (replication_of(task).votes()) {  // A quorum prefers owners that are not yet involved.
+    const std::vector<std::string> involved = parts_.nodes.owners_involved(task);
+    sample(ready.all(), parts_.random, [&](Slot slot) {
+      chosen = slot;
+      return std::ranges::binary_search(involved, record_of(slot).registration.owner);
+    });
+  } else {
+    chosen = ready.choose(parts_.random, parts_.nodes.regions());
+  }
+
+  // A node that may end before the task does gives way to one with more time. But declaring much
+  // time must not get one party into the quorums of others.
+  const Duration limit = time_limit(task);
+  if (record_of(chosen).has_time(limit)) return chosen;
+  if (task_class.quorums && !task_class.quorums->pool.is_one_party()) return chosen;
+  const auto time_of = [&](Slot slot) { return record_of(slot).time_left.value_or(limit); };
+  sample(ready.all(), parts_.random, [&](Slot slot) {
+    if (time_of(slot) > time_of(chosen)) chosen = slot;
+    return time_of(chosen) < limit;
+  });
+  return chosen;
 }
 
 }  // namespace vcp::scheduler

@@ -86,9 +86,8 @@ std::optional<Dependencies::Stopped> Dependencies::process_released() {
 void Dependencies::begin(TaskEntry& entry) {
   const TaskSpec& spec = *entry.record->spec;
   if (spec.borrowed) {
-    borrowers_.add(entry.record->id, {.owner = &entry.ticket.owner,
-                                      .task_class = &entry.ticket.task_class,
-                                      .inverse_priority = inverse_priority(spec),
+    borrowers_.add(entry.record->id, {.share = &entry.ticket.share,
+                                      .needs = &entry.ticket.needs,
                                       .width = replication_of(spec).width});
   } else if (spec.reuse) {
     to_begin_.push_back(entry.record->id);

@@ -15,8 +15,9 @@ struct Account {
   bool is_common = false;  ///< It is the one for all classes that suit most nodes.
   std::uint64_t open = 0;
   std::uint64_t closed = 0;
-  Duration typical_run{0};   ///< A moving average over confirmed results.
-  bool has_backlog = false;  ///< The last placement ran out of nodes.
+  std::uint64_t disputed = 0;  ///< Open tasks whose results differ.
+  Duration typical_run{0};     ///< A moving average over confirmed results.
+  bool has_backlog = false;    ///< The last placement ran out of nodes.
 
   std::map<Handle, std::uint32_t> unpaid = {};  ///< Each node's credit from this round.
   std::uint64_t earned = 0;                     ///< The credit paid since it was last halved.

@@ -2,6 +2,7 @@
 #include "borrowers.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace vcp::scheduler {
 
@@ -11,11 +12,18 @@ void Borrowers::add(const TaskId& task, const QueueKey& queue) {
   window->second.waiting.insert(task);
   ++window->second.tasks;
   borrowers_.emplace(task, Borrower{.window = window});
+  note_change(window);
+}
+
+void Borrowers::note_change(Windows::iterator window) {
+  if (!std::exchange(window->second.has_changed, true)) changed_.push_back(window);
 }
 
 std::vector<TaskId> Borrowers::admit() {
   std::vector<TaskId> admitted;
-  for (auto& [queue, window] : windows_) {
+  for (const Windows::iterator each : std::exchange(changed_, {})) {
+    Window& window = each->second;
+    window.has_changed = false;
     while (!window.waiting.empty() && window.bytes < kMaxBytesPerQueue) {
       const TaskId task = window.waiting.front();
       window.waiting.erase(task);
@@ -23,6 +31,7 @@ std::vector<TaskId> Borrowers::admit() {
       borrowers_.at(task).bytes = window.estimate_bytes;
       admitted.push_back(task);
     }
+    if (window.tasks == 0) windows_.erase(each);
   }
   std::ranges::sort(admitted);
   return admitted;
@@ -35,6 +44,7 @@ void Borrowers::set_bytes(const TaskId& task, std::uint64_t bytes) {
   window.bytes = window.bytes - found->second.bytes + bytes;
   window.estimate_bytes = std::max(bytes, kMinEstimateBytes);
   found->second.bytes = bytes;
+  note_change(found->second.window);
 }
 
 void Borrowers::remove(const TaskId& task) {
@@ -44,7 +54,8 @@ void Borrowers::remove(const TaskId& task) {
   Window& window = removed.mapped().window->second;
   window.waiting.erase(task);
   window.bytes -= removed.mapped().bytes;
-  if (--window.tasks == 0) windows_.erase(removed.mapped().window);
+  --window.tasks;
+  note_change(removed.mapped().window);
 }
 
 }  // namespace vcp::scheduler

@@ -33,7 +33,9 @@ class Borrowers {
 
   /// Calls `visit(key, tasks)` with the tasks of each queue that have not been admitted yet.
   void for_each_window(auto visit) const {
-    for (const auto& [key, window] : windows_) visit(key, window.waiting);
+    for (const auto& [key, window] : windows_) {
+      if (!window.waiting.empty()) visit(key, window.waiting);
+    }
   }
 
  private:
@@ -48,6 +50,7 @@ class Borrowers {
     std::uint64_t tasks = 0;  // The number of waiting and admitted tasks.
     std::uint64_t bytes = 0;  // The total size of the admitted tasks' lists.
     std::uint64_t estimate_bytes = kFirstEstimateBytes;
+    bool has_changed = false;
   };
   using Windows = std::map<QueueKey, Window>;
 
@@ -56,7 +59,10 @@ class Borrowers {
     std::uint64_t bytes = 0;
   };
 
+  void note_change(Windows::iterator window);
+
   Windows windows_;
+  std::vector<Windows::iterator> changed_;  // Only these can admit tasks, or have become empty.
   std::unordered_map<TaskId, Borrower> borrowers_;
 };
 

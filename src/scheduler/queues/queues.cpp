@@ -2,58 +2,16 @@
 #include "queues.hpp"
 
 #include <algorithm>
-#include <bit>
+#include <ranges>
 
 #include "counter.hpp"
 #include "vcp/base/check.hpp"
-#include "vcp/base/text/append.hpp"
 
 namespace vcp::scheduler {
 namespace {
 
-/// How many idle classes stay indexed, in case more such tasks arrive.
-constexpr std::size_t kIdleClasses = 32;
-
-/// The search for idle classes visits about this many for each new one, so that it takes linear
-/// time in all, however many classes there are.
-constexpr std::size_t kSweptPerNewClass = 64;
-
-void add_text(std::string& key, std::string_view text) {
-  append(key, object_bytes(text.size()), text);
-}
-
-void add_bound(std::string& key, const std::optional<double>& bound) {
-  key.push_back(bound ? 1 : 0);
-  if (bound) key += object_bytes(std::bit_cast<std::uint64_t>(*bound));
-}
-
-/// Returns a key that uniquely identifies the task's class.
-std::string class_key(const TaskSpec& spec, Strategy strategy) {
-  std::string key;
-  const bool has_quorums = may_need_quorum(spec);
-  append(key, object_bytes(spec.memory_mb()), object_bytes(strategy), object_bytes(has_quorums));
-  if (spec.requirements.constraints.is_default()) return key;
-  const Constraints& wanted = *spec.requirements.constraints;
-  key.push_back(wanted.require_gpu ? 1 : 0);
-  key.push_back(wanted.node_type ? static_cast<char>(*wanted.node_type) : '\xff');
-  add_bound(key, wanted.min_health_score);
-  add_bound(key, wanted.min_bandwidth_mbps);
-  add_bound(key, wanted.max_latency_ms);
-  add_bound(key, wanted.min_memory_gb);
-  append(key, object_bytes(wanted.regions.size()), object_bytes(wanted.labels.size()));
-  for (const std::string& region : wanted.regions) add_text(key, region);
-  for (const auto& [name, value] : wanted.labels) {
-    add_text(key, name);
-    key.push_back(value ? 1 : 0);
-    if (value) add_text(key, *value);
-  }
-  for (const std::string& feature : wanted.features) add_text(key, feature);
-  return key;
-}
-
-bool is_idle(const TaskClass* task_class) {
-  return task_class->pending == 0 && (!task_class->quorums || task_class->quorums->open == 0);
-}
+/// A gap goes to the oldest task among this many of the largest sizes that fit.
+constexpr std::size_t kSizesPerGap = 16;
 
 void use_content(Owner& owner, const TaskSpec& spec) {
   spec.for_each_content([&owner](const Digest& content) { ++owner.content_uses[content]; });
@@ -67,118 +25,57 @@ void release_content(Owner& owner, const TaskSpec& spec) {
   });
 }
 
+std::pair<std::uint64_t, std::uint64_t> size_key(const Queue& queue) {
+  return {queue.needs->memory_mb, queue.needs->number};
+}
+
 }  // namespace
 
-// --- Classes
-
-Ticket Queues::join(const TaskSpec& spec) {
-  const Strategy strategy = spec.strategy.value_or(settings_.strategy);
-  std::string key = class_key(spec, strategy);
-  auto found = classes_.find(key);
-  if (found == classes_.end()) {
-    found = classes_.emplace(key, std::make_unique<TaskClass>(key, spec, strategy)).first;
+const Queue* Lane::fitting(std::uint64_t memory_mb) const {
+  const Queue* found = nullptr;
+  auto at = by_size.upper_bound({memory_mb, UINT64_MAX});
+  for (std::size_t i = 0; i < kSizesPerGap && at != by_size.begin(); ++i) {
+    const Queue* const queue = (--at)->second;
+    if (found == nullptr || queue->tasks.front() < found->tasks.front()) found = queue;
   }
-  ++found->second->tasks;
-  Owner& owner = find_owner(spec.owner);
-  use_content(owner, spec);
-  return {owner, *found->second};
-}
-
-void Queues::leave(const Ticket& ticket, const TaskSpec& spec) {
-  release_content(ticket.owner, spec);
-  TaskClass& task_class = ticket.task_class;
-  adjust(task_class.tasks, -1);
-  if (task_class.tasks == 0 && !task_class.indexed) classes_.erase(task_class.key);
-}
-
-TaskClass* Queues::take_unindexed() {
-  while (!unindexed_.empty()) {
-    TaskClass* const next = unindexed_.back();
-    unindexed_.pop_back();
-    if (next->pending == 0) {
-      // All of its tasks were dequeued before the class was indexed.
-      if (next->tasks == 0)
-        classes_.erase(next->key);
-      else
-        next->indexed = false;
-      continue;
-    }
-    drop_idle_classes();
-    indexed_.push_back(next);
-    if (next->quorums) with_quorums_.push_back(next);
-    return next;
-  }
-  return nullptr;
-}
-
-/// Drops idle classes from the index if there are too many, starting with the earliest indexed.
-void Queues::drop_idle_classes() {
-  if (++indexed_since_sweep_ < indexed_.size() / kSweptPerNewClass) return;
-  indexed_since_sweep_ = 0;
-  auto idle = static_cast<std::size_t>(std::ranges::count_if(indexed_, is_idle));
-  if (idle <= kIdleClasses) return;
-  std::erase_if(indexed_, [&](TaskClass* each) {
-    if (!is_idle(each) || idle <= kIdleClasses / 2) return false;
-    --idle;
-    each->indexed = false;
-    each->ready.clear();
-    if (each->quorums) {
-      *each->quorums = Quorums();
-      std::erase(with_quorums_, each);
-    }
-    if (each->tasks == 0) classes_.erase(each->key);
-    return true;
-  });
+  return found;
 }
 
 // --- Owners
 
-const OwnerPolicy& Settings::policy(const std::string& owner) const {
-  const auto own = owners.find(owner);
-  return own == owners.end() ? any_owner : own->second;
+Ticket Queues::join(const TaskSpec& spec) {
+  const Ticket ticket{shares_.share_of(spec), classes_.join(spec)};
+  use_content(ticket.owner(), spec);
+  return ticket;
 }
 
-Owner& Queues::find_owner(const std::string& name) {
-  if (last_owner_ == nullptr || last_owner_->first != name) {
-    const auto [entry, fresh] = owners_.try_emplace(name);
-    if (fresh) entry->second.policy = settings_.policy(name);
-    last_owner_ = &*entry;
-  }
-  return last_owner_->second;
+void Queues::leave(const Ticket& ticket, const TaskSpec& spec) {
+  release_content(ticket.owner(), spec);
+  classes_.leave(ticket.needs);
 }
 
 void Queues::replace_content(const Ticket& ticket, const TaskSpec& from, const TaskSpec& to) {
-  use_content(ticket.owner, to);
-  release_content(ticket.owner, from);
+  use_content(ticket.owner(), to);
+  release_content(ticket.owner(), from);
 }
 
 bool Queues::uses_content(const std::string& owner, const Digest& content) const {
-  const auto found = owners_.find(owner);
-  return found != owners_.end() && found->second.content_uses.contains(content);
+  const auto found = shares_.owners().find(owner);
+  return found != shares_.owners().end() && found->second.content_uses.contains(content);
 }
 
 bool Queues::uses_content(const Digest& content) const {
-  return std::ranges::any_of(
-      owners_, [&](const auto& owner) { return owner.second.content_uses.contains(content); });
+  return std::ranges::any_of(shares_.owners(), [&](const auto& owner) {
+    return owner.second.content_uses.contains(content);
+  });
 }
 
 Result<> Queues::check_quota(const std::string& name) {
-  const Owner& owner = find_owner(name);
+  const Owner& owner = shares_.owner(name);
   if (owner.pending < owner.policy.max_pending) return {};
   return fail(Code::rate_limited, "owner " + name + " has " + std::to_string(owner.pending) +
                                       " pending tasks; the limit is " +
                                       std::to_string(owner.policy.max_pending));
-}
-
-void Queues::charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks) {
-  double& share = owner.share[inverse_priority];
-  level_[inverse_priority] = std::max(level_[inverse_priority], share);
-  share += tasks / owner.policy.weight;
-  for (Queue* queue : owner.queues) {
-    if (queue->inverse_priority != inverse_priority || !queue->listed) continue;
-    unlist(*queue);
-    list(*queue);
-  }
 }
 
 void Queues::count(Owner& owner, TaskStatus status, int step) {
@@ -186,95 +83,182 @@ void Queues::count(Owner& owner, TaskStatus status, int step) {
   const bool was_full = owner.running >= owner.policy.max_running;
   adjust(owner.running, step);
   if (was_full == (owner.running >= owner.policy.max_running)) return;
-  for (Queue* queue : owner.queues) {
-    if (queue->listed) unlist(*queue);
-    if (may_list(*queue)) list(*queue);
-  }
+  auto at = lanes_.lower_bound({&owner.shares.front(), nullptr, {}});
+  for (; at != lanes_.end() && at->second.share().owner == &owner; ++at) follow_quota(at->second);
 }
 
 // --- Queues
 
-bool Relatives::include(const Node& node) const {
-  const auto came_after = [&node](const std::pair<TokenId, Time>& answer) {
-    return node.registration.joined_with == answer.first && node.registered_at >= answer.second;
-  };
-  return std::ranges::any_of(answers, came_after) ||
-         (!hosts.empty() && std::ranges::binary_search(hosts, node.host_of_party()));
-}
-
-bool QueueKey::excludes(const Node& node) const {
-  return std::ranges::binary_search(excluded, node.id()) ||
-         std::ranges::binary_search(excluded_owners, node.registration.owner) ||
-         (excludes_transient && node.is_transient()) ||
-         (excludes_probation && node.is_on_probation()) || relatives.include(node) ||
-         !time_need.is_met_by(node) || (only && std::ranges::count(*only, node.id()) == 0);
-}
-
-Queue& Queues::queue_for(const QueueKey& key) {
-  const auto [entry, fresh] = queues_.try_emplace(key, key);
-  if (fresh) {
-    // An owner that was idle starts level with the others; unused share does not accumulate.
-    const bool idle = std::ranges::none_of(key.owner->queues, [&](const Queue* other) {
-      return other->inverse_priority == key.inverse_priority;
-    });
-    double& share = key.owner->share[key.inverse_priority];
-    if (idle) share = std::max(share, level_[key.inverse_priority]);
-    key.owner->queues.insert(&entry->second);
-  }
-  return entry->second;
-}
-
 Queue* Queues::add(const TaskId& task, const QueueKey& key) {
-  Queue* const queue = &queue_for(key);
-  queue->tasks.insert(task);
-  ++key.task_class->pending;
-  if (!key.task_class->indexed) {
-    key.task_class->indexed = true;
-    unindexed_.push_back(key.task_class);
+  const auto [entry, is_new] = queues_.try_emplace(key, key);
+  Queue& queue = entry->second;
+  if (is_new) {
+    queue.tasks.insert(task);
+    classes_.count_use(*key.needs, 1);
+    enter_lane(queue);
+    return &queue;
   }
-  if (queue->listed && queue->order.first < task) return queue;
-  if (queue->listed) unlist(*queue);
-  if (may_list(*queue)) list(*queue);
-  return queue;
+  const TaskId first = queue.tasks.front();
+  queue.tasks.insert(task);
+  if (first < task) return &queue;
+  queue.lane->by_age.erase(first);
+  queue.lane->by_age.emplace(task, &queue);
+  update_turn(*queue.lane);
+  wake(queue.task_class());
+  return &queue;
 }
 
 void Queues::remove(const TaskId& task, Queue* queue) {
-  const bool was_first = queue->listed && queue->order.first == task;
-  if (was_first) unlist(*queue);
+  const bool was_first = queue->tasks.front() == task;
   queue->tasks.erase(task);
-  adjust(queue->task_class->pending, -1);
+  if (!was_first) return;
+  Lane& lane = *queue->lane;
+  if (lane.by_age.begin()->first == task) lane.moved_at = clock_.now();
+  // The next task may be free of what held this one back, such as a draw.
+  wake(lane.task_class());
   if (queue->tasks.empty()) {
-    queue->owner->queues.erase(queue);
+    leave_lane(*queue, task);
+    classes_.count_use(*queue->needs, -1);
     queues_.erase(queues_.find(*queue));
-  } else if (was_first && may_list(*queue)) {
-    list(*queue);
+    return;
+  }
+  auto place = lane.by_age.extract(task);
+  place.key() = queue->tasks.front();
+  lane.by_age.insert(std::move(place));
+  update_turn(lane);
+}
+
+void Queues::regroup(const TaskClass& split) {
+  std::map<TaskId, Queue*> moved;
+  for (const auto& [key, lane] : lanes_) {
+    if (&lane.task_class() != &split) continue;
+    for (const auto& [first, queue] : lane.by_age) {
+      if (&queue->task_class() != &split) moved.emplace(first, queue);
+    }
+  }
+  for (const auto& [first, queue] : moved) {
+    leave_lane(*queue, first);
+    enter_lane(*queue);
   }
 }
 
-bool Queues::may_list(const Queue& queue) const {
-  return queue.continuing || queue.owner->running < queue.owner->policy.max_running;
-}
-
-void Queues::list(Queue& queue) {
-  queue.order = {queue.inverse_priority, queue.owner->share[queue.inverse_priority],
-                 queue.tasks.front(), &queue};
-  queue.task_class->heads.insert(queue.order);
-  queue.listed = true;
-}
-
-void Queues::unlist(Queue& queue) {
-  queue.task_class->heads.erase(queue.order);
-  queue.listed = false;
-}
-
-std::uint64_t Queues::position(const Task& task) const {
+std::uint64_t Queues::position(const TaskId& task, const Share& share) const {
   std::uint64_t before = 0;
   for (const auto& [key, queue] : queues_) {
-    if (key.inverse_priority < inverse_priority(*task.spec)) before += queue.tasks.size();
-    if (key.inverse_priority == inverse_priority(*task.spec))
-      before += queue.tasks.count_before(task.id);
+    const auto order = key.share->inverse_priority <=> share.inverse_priority;
+    if (order < 0) before += queue.tasks.size();
+    if (order == 0) before += queue.tasks.count_before(task);
   }
   return before;
+}
+
+bool Queues::has_rivals(const Share& share) const {
+  const auto higher = std::views::take(waiting_shares_, share.inverse_priority);
+  return waiting_shares_[share.inverse_priority] > (share.lanes > 0 ? 1U : 0U) ||
+         std::ranges::any_of(higher, [](std::uint64_t count) { return count > 0; });
+}
+
+// --- Lanes
+
+void Queues::enter_lane(Queue& queue) {
+  LaneKey key{queue.share, &queue.task_class(), queue};
+  std::get<QueueKey>(key).needs = nullptr;
+  const auto [entry, is_new] = lanes_.try_emplace(std::move(key));
+  Lane& lane = entry->second;
+  if (is_new) {
+    lane.entry = entry;
+    lane.moved_at = clock_.now();
+  }
+  queue.lane = &lane;
+  lane.by_age.emplace(queue.tasks.front(), &queue);
+  lane.by_size.emplace(size_key(queue), &queue);
+  ++lane.task_class().sizes[queue.needs->memory_mb];
+  update_turn(lane);
+  follow_quota(lane);
+  wake(lane.task_class());
+}
+
+void Queues::leave_lane(Queue& queue, const TaskId& first) {
+  Lane& lane = *std::exchange(queue.lane, nullptr);
+  lane.by_age.erase(first);
+  lane.by_size.erase(size_key(queue));
+  auto& sizes = lane.task_class().sizes;
+  if (const auto size = sizes.find(queue.needs->memory_mb); --size->second == 0) sizes.erase(size);
+  if (!lane.by_age.empty()) return update_turn(lane);
+  unlist(lane);
+  lanes_.erase(lane.entry);
+}
+
+void Queues::follow_quota(Lane& lane) {
+  Share& share = lane.share();
+  const bool is_at_quota = share.owner->running >= share.owner->policy.max_running;
+  if (is_at_quota && !lane.oldest().continuing) return unlist(lane);
+  if (lane.turn) return;
+  const Turn turn{.inverse_priority = share.inverse_priority,
+                  .standing = shares_.standing(share),
+                  .first = lane.by_age.begin()->first,
+                  .lane = &lane};
+  lane.turn = lane.task_class().turns.insert(turn).first;
+  if (share.lanes++ == 0) ++waiting_shares_[share.inverse_priority];
+  wake(lane.task_class());
+}
+
+void Queues::unlist(Lane& lane) {
+  const auto turn = std::exchange(lane.turn, std::nullopt);
+  if (!turn) return;
+  lane.task_class().turns.erase(*turn);
+  if (--lane.share().lanes == 0) --waiting_shares_[lane.share().inverse_priority];
+}
+
+// --- Turns
+
+void Queues::update_turn(Lane& lane) {
+  if (lane.turn) set_passed_over(lane, (*lane.turn)->is_passed_over);
+}
+
+void Queues::set_passed_over(Lane& lane, bool is_passed_over) {
+  std::set<Turn>& turns = lane.task_class().turns;
+  auto turn = turns.extract(lane.turn.value());
+  turn.value().is_passed_over = is_passed_over;
+  turn.value().standing = shares_.standing(lane.share());
+  turn.value().first = lane.by_age.begin()->first;
+  lane.turn = turns.insert(std::move(turn)).position;
+}
+
+/// Takes as many steps as the class has turns or as owners have changed, whichever is less. A start
+/// therefore costs little, however many classes its owner has, and however many owners its class.
+void Queues::sort_turns(TaskClass& task_class) {
+  const std::uint64_t since = std::exchange(task_class.sorted_at, shares_.last_change());
+  std::size_t steps = 0;
+  for (Share* const share : shares_.by_last_change()) {
+    if (share->changed_at <= since) return;
+    if (++steps >= task_class.turns.size()) break;
+    auto at = lanes_.lower_bound({share, &task_class, {}});
+    for (; at != lanes_.end() && &at->second.share() == share &&
+           &at->second.task_class() == &task_class;
+         ++at) {
+      update_turn(at->second);
+    }
+  }
+  if (steps < task_class.turns.size()) return;
+  std::vector<Lane*> outdated;
+  for (const Turn& turn : task_class.turns) {
+    if (turn.standing != shares_.standing(turn.lane->share())) outdated.push_back(turn.lane);
+  }
+  for (Lane* const lane : outdated) update_turn(*lane);
+}
+
+void Queues::wake(TaskClass& task_class) {
+  if (task_class.turns.empty() || std::exchange(task_class.is_awake, true)) return;
+  awake_.push_back(&task_class);
+}
+
+TaskClass* Queues::take_awake() {
+  if (awake_.empty()) return nullptr;
+  TaskClass* const next = awake_.back();
+  awake_.pop_back();
+  next->is_awake = false;
+  return next;
 }
 
 }  // namespace vcp::scheduler

@@ -2,118 +2,44 @@
 #pragma once
 
 #include <array>
-#include <compare>
 #include <cstdint>
 #include <map>
-#include <memory>
-#include <optional>
 #include <set>
 #include <string>
-#include <unordered_map>
+#include <tuple>
+#include <utility>
 #include <vector>
 
-#include "account.hpp"
-#include "draw_pool.hpp"
-#include "ready.hpp"
+#include "classes.hpp"
+#include "clock.hpp"
+#include "queue_key.hpp"
+#include "shares.hpp"
 #include "vcp/base/id_sequence.hpp"
 #include "vcp/base/result.hpp"
-#include "vcp/scheduler/settings.hpp"
 
 namespace vcp::scheduler {
 
-/// Returns 9 minus the priority, so that higher priorities sort first.
-[[nodiscard]] constexpr std::uint8_t inverse_priority(const TaskSpec& spec) {
-  return static_cast<std::uint8_t>(9 - spec.priority);
-}
-
 struct Queue;
 
-/// The sort key of a queue. Queues are ordered by priority, then by their owner's usage at that
-/// priority, then by the id of their first task, which reflects submission order.
-struct QueueOrder {
-  std::uint8_t inverse_priority = 0;
-  double share = 0;
-  TaskId first;
-  Queue* queue = nullptr;
+/// What the queues of a lane have in common: their share, their class, and their key without needs.
+using LaneKey = std::tuple<Share*, TaskClass*, QueueKey>;
 
-  friend auto operator<=>(const QueueOrder&, const QueueOrder&) = default;
-};
+/// The queues that differ only in needs of one class. They take their turns together, so that their
+/// number costs nothing.
+struct Lane {
+  std::map<LaneKey, Lane>::iterator entry;
+  std::map<TaskId, Queue*> by_age;                                    ///< By their first tasks.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, Queue*> by_size;  ///< By memory and number.
+  Time moved_at;                                                      ///< When a task last left it.
+  std::optional<std::set<Turn>::iterator> turn;  ///< Unset while the owner is at its quota.
 
-/// Returns whether the task has a quorum, or may be planned to have one.
-[[nodiscard]] inline bool may_need_quorum(const TaskSpec& spec) {
-  return spec.verification.mode == VerificationMode::quorum ||
-         spec.verification.mode == VerificationMode::automatic;
-}
+  [[nodiscard]] Share& share() const { return *std::get<Share*>(entry->first); }
+  [[nodiscard]] TaskClass& task_class() const { return *std::get<TaskClass*>(entry->first); }
+  [[nodiscard]] const Queue& oldest() const { return *by_age.begin()->second; }
+  [[nodiscard]] const Queue& smallest() const { return *by_size.begin()->second; }
 
-/// The state that a class keeps if its tasks may need quorums.
-struct Quorums {
-  DrawPool pool;  ///< Valid while the class is indexed.
-  std::shared_ptr<Account> account = std::make_shared<Account>();
-  std::uint64_t open = 0;  ///< Its own open tasks, in whichever account.
-};
-
-/// Tasks with the same constraints, memory and strategy, which the same nodes can therefore run.
-/// Tasks that may need quorums have classes of their own.
-struct TaskClass {
-  TaskClass(std::string class_key, const TaskSpec& spec, Strategy strategy)
-      : key(std::move(class_key)),
-        memory_mb(spec.memory_mb()),
-        ready(strategy, spec.requirements.constraints),
-        quorums(may_need_quorum(spec) ? std::make_unique<Quorums>() : nullptr) {}
-
-  std::string key;
-  std::uint64_t memory_mb;
-  ReadyNodes ready;            ///< Nodes that could run the tasks now. Valid while `indexed`.
-  bool indexed = false;        ///< `ready` is maintained, or will be from the next placement.
-  std::uint64_t tasks = 0;     ///< The number of active tasks.
-  std::uint64_t pending = 0;   ///< The number of tasks that are queued or await a drawn node.
-  std::set<QueueOrder> heads;  ///< The queues that are eligible for placement.
-  std::unique_ptr<Quorums> quorums;
-};
-
-/// An owner's current use of the mesh.
-struct Owner {
-  OwnerPolicy policy;
-  std::uint64_t pending = 0;
-  std::uint64_t running = 0;
-  std::array<double, 10> share{};  ///< Tasks placed divided by weight, by `inverse_priority`.
-  std::set<Queue*> queues;
-  std::map<Digest, std::uint64_t> content_uses;  ///< Reference counts from its active tasks.
-};
-
-/// The nodes that may be the same machine as one that holds a replica of a quorum or has answered.
-struct Relatives {
-  std::vector<std::string> hosts = {};  ///< Sorted. See Node::host_of_party.
-
-  /// The join token of each ephemeral node that has answered, and when it did. It may since have
-  /// left, and come back under another name.
-  std::vector<std::pair<TokenId, Time>> answers = {};
-
-  [[nodiscard]] bool empty() const { return hosts.empty() && answers.empty(); }
-  [[nodiscard]] bool include(const Node& node) const;
-
-  friend auto operator<=>(const Relatives&, const Relatives&) = default;
-};
-
-/// The properties that all tasks in a queue share.
-struct QueueKey {
-  Owner* owner = nullptr;
-  TaskClass* task_class = nullptr;
-  std::uint8_t inverse_priority = 0;
-  std::uint32_t width = 1;                        ///< Nodes that each task needs at the same time.
-  bool continuing = false;                        ///< The tasks are running and need one more node.
-  std::vector<NodeId> excluded = {};              ///< Nodes that must not get the tasks. Sorted.
-  std::vector<std::string> excluded_owners = {};  ///< Owners whose nodes are also excluded.
-  bool excludes_transient = false;                ///< So are all transient nodes.
-  bool excludes_probation = false;                ///< So are all nodes on probation.
-  Relatives relatives = {};                       ///< So are these.
-  TimeNeed time_need = {};                        ///< So are the nodes that do not meet it.
-  std::optional<std::vector<NodeId>> only = {};   ///< If set, so are all nodes but these.
-
-  /// Returns whether the node must not get the tasks, although it may suit their class.
-  [[nodiscard]] bool excludes(const Node& node) const;
-
-  friend auto operator<=>(const QueueKey&, const QueueKey&) = default;
+  /// Returns an old queue whose tasks need at most this much memory, or null if there is none.
+  [[nodiscard]] const Queue* fitting(std::uint64_t memory_mb) const;
 };
 
 /// Pending tasks with the same key, in submission order. A node that cannot run the first task
@@ -122,20 +48,27 @@ struct Queue : QueueKey {
   explicit Queue(const QueueKey& key) : QueueKey(key) {}
 
   IdSequence<TaskId> tasks;
-  bool listed = false;  ///< Whether the queue is in its class's `heads`.
-  QueueOrder order;     ///< Its entry in `heads`, if listed.
+  Lane* lane = nullptr;
+
+  [[nodiscard]] bool is_within_quota() const { return lane->turn.has_value(); }
 };
 
-/// The owner and class of an active task. The task's entry holds it, which saves lookups.
+/// The share and the needs of an active task. The task's entry holds it, which saves lookups.
 struct Ticket {
-  Owner& owner;
-  TaskClass& task_class;
+  Share& share;
+  Needs& needs;
+
+  [[nodiscard]] Owner& owner() const { return *share.owner; }
+  [[nodiscard]] TaskClass& task_class() const { return *needs.task_class; }
 };
 
-/// Holds the queues of tasks that are ready for placement, their classes, and each owner's usage.
+/// Holds the queues of tasks that are ready for placement, and each owner's quotas.
 class Queues {
  public:
-  explicit Queues(const Settings& settings) : settings_(settings) {}
+  Queues(const StepClock& clock, Classes& classes, Shares& shares)
+      : clock_(clock), classes_(classes), shares_(shares) {}
+
+  // --- Owners
 
   /// Counts an active task in its class, and its content for its owner. `leave` undoes this, and
   /// invalidates the ticket.
@@ -153,47 +86,53 @@ class Queues {
   /// Adds `step`, which is 1 or -1, to the owner's count of tasks with an active status.
   void count(Owner& owner, TaskStatus status, int step);
 
+  // --- Queues
+
   [[nodiscard]] Queue* add(const TaskId& task, const QueueKey& key);
   void remove(const TaskId& task, Queue* queue);
 
-  /// Adds `tasks` placements to the owner's usage at the given priority.
-  void charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks);
-
-  /// Returns the classes that track ready nodes: all with pending tasks or open quorums, and a
-  /// few idle ones.
-  [[nodiscard]] const std::vector<TaskClass*>& indexed() const { return indexed_; }
-
-  /// Returns those of the `indexed` classes that have `quorums`.
-  [[nodiscard]] const std::vector<TaskClass*>& with_quorums() const { return with_quorums_; }
-
-  /// Adds the next unindexed class with pending tasks to `indexed` and returns it, or returns null.
-  [[nodiscard]] TaskClass* take_unindexed();
+  /// Moves the queues whose needs have left the class into lanes of their new classes.
+  void regroup(const TaskClass& split);
 
   [[nodiscard]] const std::map<QueueKey, Queue>& all() const { return queues_; }
 
-  /// Returns the number of tasks ahead of `task`, by priority and submission order.
-  [[nodiscard]] std::uint64_t position(const Task& task) const;
+  /// Returns the number of tasks ahead of a task, by priority and submission order.
+  [[nodiscard]] std::uint64_t position(const TaskId& task, const Share& share) const;
+
+  /// Returns whether several owners have tasks of this priority that may start.
+  [[nodiscard]] bool is_contested(std::uint8_t inverse_priority) const {
+    return waiting_shares_[inverse_priority] > 1;
+  }
+
+  /// Returns whether tasks of a higher priority wait, or tasks of another owner at the same one.
+  [[nodiscard]] bool has_rivals(const Share& share) const;
+
+  // --- Turns
+
+  /// Brings the class's turns up to date with the owners' standings.
+  void sort_turns(TaskClass& task_class);
+  void set_passed_over(Lane& lane, bool is_passed_over);
+
+  /// Records that a task of the class may be able to start where none could before.
+  void wake(TaskClass& task_class);
+
+  /// Returns a class that was woken, or null.
+  [[nodiscard]] TaskClass* take_awake();
 
  private:
-  [[nodiscard]] Owner& find_owner(const std::string& name);
-  void list(Queue& queue);
-  void unlist(Queue& queue);
-  [[nodiscard]] Queue& queue_for(const QueueKey& key);
-  [[nodiscard]] bool may_list(const Queue& queue) const;
-  void drop_idle_classes();
+  void enter_lane(Queue& queue);
+  void leave_lane(Queue& queue, const TaskId& first);
+  void follow_quota(Lane& lane);
+  void unlist(Lane& lane);
+  void update_turn(Lane& lane);
 
-  const Settings& settings_;
-  std::unordered_map<std::string, std::unique_ptr<TaskClass>> classes_;
+  const StepClock& clock_;
+  Classes& classes_;
+  Shares& shares_;
   std::map<QueueKey, Queue> queues_;
-  std::unordered_map<std::string, Owner> owners_;
-  std::array<double, 10> level_{};  ///< For each priority, the highest share that was served.
-  std::vector<TaskClass*> indexed_;
-  std::vector<TaskClass*> with_quorums_;
-  std::vector<TaskClass*> unindexed_;
-  std::size_t indexed_since_sweep_ = 0;
-
-  /// Caches the last owner looked up, because consecutive tasks usually have the same owner.
-  std::pair<const std::string, Owner>* last_owner_ = nullptr;
+  std::map<LaneKey, Lane> lanes_;
+  std::array<std::uint64_t, kPriorities> waiting_shares_{};
+  std::vector<TaskClass*> awake_;
 };
 
 }  // namespace vcp::scheduler

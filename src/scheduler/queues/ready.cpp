@@ -6,8 +6,6 @@
 #include <cmath>
 #include <tuple>
 
-#include "vcp/scheduler/constraints.hpp"
-
 namespace vcp::scheduler {
 namespace {
 
@@ -36,7 +34,6 @@ std::uint32_t latency_bucket(const Node& node) {
 
 ReadyNodes::Place ReadyNodes::judge(const Node& node, RegionId region) const {
   Place place;
-  place.eligible = meets(node, constraints_);
   if (strategy_ == Strategy::spread) place.group = region;
   if (strategy_ == Strategy::weighted) place.score = weight(node);
   if (strategy_ == Strategy::latency_aware) place.score = latency_bucket(node);
@@ -63,15 +60,11 @@ void ReadyNodes::put(Handle handle, const Node& node, RegionId region, std::uint
   Place& current = places_[handle];
   if (current.version != version) {
     const Place judged = judge(node, region);
-    if (current.bucket != kNoBucket && (!judged.eligible || judged.group != current.group)) {
-      leave(handle);
-    }
+    if (current.bucket != kNoBucket && judged.group != current.group) leave(handle);
     current.version = version;
-    current.eligible = judged.eligible;
     current.score = judged.score;
     current.group = judged.group;
   }
-  if (!current.eligible) return;
   const std::uint32_t bucket = bucket_of(current, node);
   if (current.bucket == bucket) return;
   if (current.bucket != kNoBucket) leave(handle);
@@ -80,7 +73,7 @@ void ReadyNodes::put(Handle handle, const Node& node, RegionId region, std::uint
 
 void ReadyNodes::enter(Handle handle, std::uint32_t into) {
   Place& place = places_[handle];
-  place.bucket = into;
+  place.bucket = place.last_bucket = into;
   if (place.group >= groups_.size()) groups_.resize(place.group + 1);
   Group& group = groups_[place.group];
   if (place.bucket >= group.buckets.size()) group.buckets.resize(place.bucket + 1);
@@ -117,12 +110,6 @@ void ReadyNodes::leave(Handle handle) {
 
 void ReadyNodes::erase(Handle handle) {
   if (contains(handle)) leave(handle);
-}
-
-void ReadyNodes::clear() {
-  const std::size_t cursor = cursor_;
-  *this = ReadyNodes(strategy_, constraints_);
-  cursor_ = cursor;
 }
 
 Handle ReadyNodes::choose(Random& random, const Regions& regions) {

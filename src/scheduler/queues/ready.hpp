@@ -40,22 +40,21 @@ class Regions {
   std::vector<Load> loads_;
 };
 
-/// An index of the nodes that could run a task of one class now. Nodes are grouped into buckets by
-/// the strategy's criterion, with a bitmap of the non-empty buckets, so the cost of choosing a node
-/// does not depend on the number of nodes.
+/// A set of nodes from which a strategy chooses. Nodes are grouped into buckets by the strategy's
+/// criterion, with a bitmap of the non-empty buckets, so the cost of choosing a node does not
+/// depend on the number of nodes. The caller numbers them densely.
 class ReadyNodes {
  public:
-  explicit ReadyNodes(Strategy strategy, BoxedDefault<Constraints> constraints = {})
-      : strategy_(strategy), constraints_(std::move(constraints)) {}
+  explicit ReadyNodes(Strategy strategy) : strategy_(strategy) {}
 
-  [[nodiscard]] const BoxedDefault<Constraints>& constraints() const { return constraints_; }
-
-  /// Adds the node or moves it to the right bucket, provided that it meets the constraints.
+  /// Adds the node or moves it to the right bucket.
   /// `version` must be nonzero, and must change whenever anything except the node's leases changes.
   /// The node is re-evaluated only when its version changes.
   void put(Handle handle, const Node& node, RegionId region, std::uint64_t version);
   void erase(Handle handle);
-  void clear();
+
+  /// Adds a node again that has not changed since it was erased.
+  void put_back(Handle handle) { enter(handle, places_[handle].last_bucket); }
 
   [[nodiscard]] bool contains(Handle handle) const {
     return handle < places_.size() && places_[handle].bucket != kNoBucket;
@@ -78,7 +77,7 @@ class ReadyNodes {
     std::uint32_t bucket = kNoBucket;
     std::uint32_t in_bucket = 0;
     std::uint32_t in_all = 0;
-    bool eligible = false;  ///< Whether the node meets the constraints.
+    std::uint32_t last_bucket = 0;
   };
 
   /// A list of buckets. `spread` has one group per region; other strategies have a single group.
@@ -99,7 +98,6 @@ class ReadyNodes {
   [[nodiscard]] const Group& idlest_region(const Regions& regions) const;
 
   Strategy strategy_;
-  BoxedDefault<Constraints> constraints_;
   std::vector<Group> groups_;
   std::vector<Place> places_;  // Indexed by handle.
   std::vector<Handle> all_;

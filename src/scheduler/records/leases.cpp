@@ -7,7 +7,9 @@
 #include "setbacks.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/model/history.hpp"
+#include "vcp/model/replication.hpp"
 #include "vcp/scheduler/constraints.hpp"
+#include "verification/rules/claims.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -48,7 +50,7 @@ LeaseStage reported_stage(const LeaseRef& named) {
 
 void Leases::add_node(Handle node) {
   if (node >= by_node_.size()) by_node_.resize(node + 1);
-  VCP_CHECK(by_node_[node].empty());
+  VCP_CHECK(held_by(node).empty());
 }
 
 void Leases::continue_after(Epoch last) { last_epoch_ = std::max(last_epoch_, last); }
@@ -56,7 +58,7 @@ void Leases::continue_after(Epoch last) { last_epoch_ = std::max(last_epoch_, la
 void Leases::restore(TaskEntry& entry) {
   for (const Lease& lease : entry.record->leases) {
     continue_after(lease.epoch);
-    hold(entry, lease, nodes_.find(lease.node).value());
+    hold(entry, lease, nodes_.find(lease.node).value(), /*has_thread=*/false);
   }
 }
 
@@ -78,17 +80,18 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind 
   ++task.started;
   if (task.stretches) take_seat(task, nodes_[node].id());
   const Lease& lease = task.leases.back();
-  const Time deadline = hold(entry, lease, node).deadline;
+  const bool has_thread = nodes_[node].leases < nodes_[node].registration.threads;
+  const Time deadline = hold(entry, lease, node, has_thread).deadline;
   if (setbacks::is_granted_in_outage(task, nodes_.silence_of(node), settings_)) {
     live_.at(lease.epoch).shares_outage = true;
   }
   nodes_.note_grant(node, lease.epoch);
-  polls_.offer(node, {entry.record.share(), lease, clock_.to_wall(deadline)});
+  polls_.offer(
+      node, {entry.record.share(), lease, clock_.to_wall(deadline), entry.ticket.share.priority()});
 }
 
 /// Starts tracking a lease from the task's record as live.
-const LiveLease& Leases::hold(TaskEntry& entry, const Lease& lease, Handle node) {
-  const TaskSpec& spec = *entry.record->spec;
+const LiveLease& Leases::hold(TaskEntry& entry, const Lease& lease, Handle node, bool has_thread) {
   const Time now = clock_.now();
   // The clock may have been fast when a restored lease was granted.
   const Time granted_at = std::min(clock_.to_monotonic(lease.granted_at), now);
@@ -98,14 +101,58 @@ const LiveLease& Leases::hold(TaskEntry& entry, const Lease& lease, Handle node)
       .deadline = now + settings_.lease_ttl,
       .limit = std::max(granted_at + time_limit(*entry.record), now) + settings_.lease_ttl,
       .prepared_until = now + settings_.max_preparation,
-      .memory_mb = spec.memory_mb()};
+      .since = now,
+      .memory_mb = entry.ticket.needs.memory_mb,
+      .was_prefetched = !has_thread};
   const auto [held, is_new_epoch] = live_.emplace(lease.epoch, live);
   VCP_CHECK(is_new_epoch);
   nodes_.add_lease(node, live.memory_mb);
-  by_node_[node].insert(lease.epoch);
+  by_node_[node].all.insert(lease.epoch);
   ends_.set(live.deadline, lease.epoch);
+  if (has_thread) {
+    give_thread(held->second);
+  } else {
+    by_node_[node].waiting.insert(start_order(live, lease.epoch));
+    // A long task will keep the next thread, whereas many short ones pass through a single one.
+    if (!entry.ticket.share.has_short_tasks()) count_as_held(held->second);
+  }
   return held->second;
 }
+
+// --- Threads
+
+Leases::StartOrder Leases::start_order(const LiveLease& lease, Epoch epoch) const {
+  const bool is_by_priority = nodes_.takes_recalls(lease.node);
+  return {is_by_priority ? lease.task.ticket.share.inverse_priority : std::uint8_t{0}, epoch};
+}
+
+void Leases::give_threads(Handle node) {
+  auto& [all, waiting] = by_node_[node];
+  while (!waiting.empty() && all.size() - waiting.size() < nodes_[node].registration.threads) {
+    give_thread(live_.at(waiting.begin()->second));
+    waiting.erase(waiting.begin());
+  }
+}
+
+void Leases::give_thread(LiveLease& lease) {
+  lease.has_thread = true;
+  lease.since = clock_.now();
+  if (lease.stage == LeaseStage::queued) lease.stage = LeaseStage::unreported;
+  count_as_held(lease);
+}
+
+void Leases::count_as_held(LiveLease& lease) {
+  if (!std::exchange(lease.is_held, true)) shares_.hold(lease.task.ticket.share, lease.memory_mb);
+}
+
+bool Leases::can_take_back(Epoch epoch) const {
+  const LiveLease& lease = at(epoch);
+  const Task& task = *lease.task.record;
+  return lease.was_prefetched && !lease.has_started() && !record_of(epoch).copy &&
+         !replication_of(task).is_gang() && !is_fetching_state(task);
+}
+
+// --- Renewing and ending
 
 std::vector<LeaseRef> Leases::renew_all(Handle node, std::span<const LeaseRef> leases) {
   const auto running = std::ranges::count(leases, LeaseStage::running, reported_stage);
@@ -116,6 +163,7 @@ std::vector<LeaseRef> Leases::renew_all(Handle node, std::span<const LeaseRef> l
     if (is_busy && stage == LeaseStage::preparing) stage = LeaseStage::queued;
     if (!renew(node, named, stage)) unknown.push_back(named);
   }
+  give_threads(node);
   return unknown;
 }
 
@@ -123,7 +171,7 @@ bool Leases::awaits_thread(Epoch epoch) const {
   const LiveLease& lease = at(epoch);
   if (lease.stage != LeaseStage::queued) return false;
   // The tasks ahead of it may have ended since the heartbeat.
-  const auto ahead = std::ranges::count_if(by_node_[lease.node], [&](Epoch other) {
+  const auto ahead = std::ranges::count_if(held_by(lease.node), [&](Epoch other) {
     const LeaseStage stage = at(other).stage;
     return stage == LeaseStage::running || (stage == LeaseStage::queued && other < epoch);
   });
@@ -152,7 +200,7 @@ bool Leases::renew(Handle node, const LeaseRef& named, LeaseStage stage) {
 }
 
 void Leases::wait_for_storage(Handle node, StorageDelay delay) {
-  for (const Epoch epoch : by_node_[node]) {
+  for (const Epoch epoch : held_by(node)) {
     LiveLease& lease = live_.at(epoch);
     const Time latest =
         lease.prepared_until + time_limit(*lease.task.record) + setbacks::extra_time_for(delay);
@@ -177,7 +225,14 @@ void Leases::end(Epoch epoch) {
                 [epoch](const Lease& each) { return each.epoch == epoch; });
   nodes_.remove_lease(lease.node, epoch, lease.memory_mb);
   polls_.withdraw(lease.node, epoch);
-  by_node_[lease.node].erase(epoch);
+  by_node_[lease.node].all.erase(epoch);
+  Share& share = lease.task.ticket.share;
+  if (lease.is_held) shares_.release(share, lease.memory_mb);
+  if (lease.has_thread) {
+    shares_.charge(share, lease.memory_mb, clock_.now() - lease.since);
+  } else {
+    by_node_[lease.node].waiting.erase(start_order(lease, epoch));
+  }
   ends_.drop(lease.deadline, epoch);
   live_.erase(found);
 }
@@ -218,7 +273,7 @@ Duration Leases::age_of(const Lease& lease) const {
 }
 
 bool Leases::needs_content(Handle node, const Digest& content) const {
-  return std::ranges::any_of(by_node_[node], [&](Epoch epoch) {
+  return std::ranges::any_of(held_by(node), [&](Epoch epoch) {
     const Task& task = *at(epoch).task.record;
     const SavedState* const state = task.stretches ? leased_stretch(task).from : nullptr;
     bool needed = state != nullptr && *state->file.content == content;

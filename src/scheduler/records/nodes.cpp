@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "vcp/base/check.hpp"
+#include "vcp/model/protocol/prefetch.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -16,6 +17,10 @@ constexpr Duration kStoreLastSeenInterval{24 * 60 * 60 * 1'000};
 bool declares_same(const Registration& a, const Registration& b) {
   return a.labels == b.labels && a.region == b.region && a.type == b.type &&
          a.capabilities.gpu_available == b.capabilities.gpu_available;
+}
+
+bool declares_recalls(const Registration& node) {
+  return std::ranges::count(node.features, protocol::kRecallFeature) > 0;
 }
 
 }  // namespace
@@ -74,6 +79,7 @@ Nodes::Entry& Nodes::insert(std::shared_ptr<Node> node) {
     by_handle_[entry.handle] = &entry;
   }
   entry.region = regions_.intern(entry.record->registration.region);
+  entry.takes_recalls = declares_recalls(entry.record->registration);
   entry.stored_last_seen = entry.record->last_seen;
   entry.version = ++last_version_;
   families_.put(entry.handle, *entry.record);
@@ -126,6 +132,7 @@ void Nodes::update_time_left(Entry& entry) {
 void Nodes::register_again(Handle node, Registration registration) {
   Entry& entry = *by_handle_[node];
   entry.region = regions_.intern(registration.region);
+  entry.takes_recalls = declares_recalls(registration);
   Node& record = edit(entry, true);
   registration.joined_with = record.registration.joined_with;
   registration.invited_with = record.registration.invited_with;
@@ -331,9 +338,9 @@ std::optional<Handle> Nodes::take_stale() {
   return node;
 }
 
-void Nodes::put_into(ReadyNodes& index, Handle node) const {
+void Nodes::put_into(Openings& openings, Openings::Slot slot, Handle node, Room room) const {
   const Entry& entry = *by_handle_[node];
-  index.put(node, *entry.record, entry.region, entry.version);
+  openings.put(slot, room, *entry.record, entry.region, entry.version);
 }
 
 /// Updates the totals to match the node's record. Returns whether the node's status is new.

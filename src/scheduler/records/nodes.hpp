@@ -11,7 +11,7 @@
 
 #include "clock.hpp"
 #include "families.hpp"
-#include "queues/ready.hpp"
+#include "queues/openings.hpp"
 #include "timers.hpp"
 #include "tracked.hpp"
 #include "vcp/scheduler/changes.hpp"
@@ -117,6 +117,9 @@ class Nodes {
 
   // --- Load
 
+  /// Returns whether the node has declared protocol::kRecallFeature.
+  [[nodiscard]] bool takes_recalls(Handle node) const { return by_handle_[node]->takes_recalls; }
+
   void add_lease(Handle node, std::uint64_t memory_mb);
   void remove_lease(Handle node, Epoch epoch, std::uint64_t memory_mb);
 
@@ -161,8 +164,11 @@ class Nodes {
   /// Returns the stale node that was marked last, and clears its mark.
   [[nodiscard]] std::optional<Handle> take_stale();
 
-  /// Adds the node to an index, or updates its entry.
-  void put_into(ReadyNodes& index, Handle node) const;
+  /// Returns a number that changes whenever anything except the node's leases changes.
+  [[nodiscard]] std::uint64_t version(Handle node) const { return by_handle_[node]->version; }
+
+  /// Adds the node to the openings of a class, or updates its entry.
+  void put_into(Openings& openings, Openings::Slot slot, Handle node, Room room) const;
 
   void publish(Changes& changes, std::uint64_t commit);
 
@@ -174,7 +180,7 @@ class Nodes {
     explicit Entry(std::shared_ptr<Node> node) : record(std::move(node)) {}
 
     Tracked<Node> record;
-    std::uint64_t version = 0;  ///< Changes whenever anything except the node's leases changes.
+    std::uint64_t version = 0;
     Handle handle = 0;
     RegionId region = 0;
     Time heard_at;                ///< Its last heartbeat or poll, on the monotonic clock.
@@ -186,6 +192,7 @@ class Nodes {
     std::uint32_t hand_back_credits = kInitialHandBackCredits;
     bool unseen = false;  ///< No contact since the scheduler started.
     bool stale = false;
+    bool takes_recalls = false;
     std::optional<Counts::Contribution> counted;
   };
 

@@ -61,6 +61,7 @@ void Polls::add_offer(PollId id, OpenPoll& poll, Offer offer) {
 }
 
 void Polls::withdraw(Handle node, Epoch epoch) {
+  pollers_[node].active_at = clock_.now();
   std::erase_if(pollers_[node].undelivered,
                 [epoch](const Offer& offer) { return offer.lease.epoch == epoch; });
 }

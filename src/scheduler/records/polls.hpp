@@ -53,6 +53,11 @@ class Polls {
   /// Returns whether the node wants a lease now, or is expected to poll again soon.
   [[nodiscard]] bool is_polling(Handle node) const;
 
+  /// Returns whether the node has ended a lease so recently that its next poll may be under way.
+  [[nodiscard]] bool was_active_lately(Handle node) const {
+    return clock_.now() - pollers_[node].active_at <= kNextPollGrace;
+  }
+
   /// Returns the nodes whose last poll returned nothing. Until `prune_recent_pollers` is called,
   /// this includes nodes that are no longer expected to poll again.
   [[nodiscard]] const std::set<Handle>& recent_pollers() const { return recent_pollers_; }
@@ -74,6 +79,7 @@ class Polls {
     std::vector<PollId> polls;          ///< Open polls, in order of arrival.
     std::uint32_t wanted = 0;           ///< Leases that the open polls still request.
     std::optional<Time> polling_until;  ///< After an empty poll: when the next poll is due.
+    Time active_at;                     ///< When its last lease ended.
     std::vector<Offer> undelivered;     ///< Gang leases to deliver with the next poll.
   };
 

@@ -80,7 +80,7 @@ void Tasks::count_status(const TaskEntry& entry, int step) {
   if (task.spec->set) sets_.count(task, step);
   if (is_final(task.status)) return;
   adjust(counts_[std::to_underlying(task.status)], step);
-  queues_.count(entry.ticket.owner, task.status, step);
+  queues_.count(entry.ticket.owner(), task.status, step);
 }
 
 /// Releases the class, the content and the successors of a task that has ended.

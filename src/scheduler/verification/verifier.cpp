@@ -63,13 +63,25 @@ void Verifier::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   }
   const Handle node = parts_.leases.at(lease.epoch).node;
   const bool trial = parts_.nodes.is_trial(node, lease.epoch);
+  const bool was_prefetched = parts_.leases.at(lease.epoch).was_prefetched;
+  const bool is_only_late =
+      report.outcome == RunStatus::handed_back && !report.unfit && !report.over_quota;
+  if (is_only_late && parts_.leases.can_take_back(lease.epoch)) {
+    parts_.lifecycle.take_back_prefetched(lease.epoch, report.detail);
+    return parts_.leases.give_threads(node);
+  }
   parts_.leases.end(lease.epoch);
+  parts_.leases.give_threads(node);
   Task& task = parts_.tasks.edit(entry);
   const bool has_result = is_result(task, lease, report);
   if (!has_result) add_logs(task, {log_of(lease.epoch, report.result)});
   if (report.outcome == RunStatus::handed_back) {
     if (report.over_quota) return parts_.lifecycle.wait_for_quota(entry, lease, report);
-    parts_.nodes.note_hand_back(node);
+    if (was_prefetched) {
+      parts_.prefetch.note_return(node);
+    } else {
+      parts_.nodes.note_hand_back(node);
+    }
     return parts_.lifecycle.hand_back(entry, lease, report);
   }
   if (const auto flaw = has_result ? find_flaw(task, report) : std::nullopt) {
@@ -79,6 +91,7 @@ void Verifier::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   }
   if (is_deterministic(report.outcome)) {
     parts_.nodes.note_result(node, trial);
+    parts_.prefetch.note_result(node);
   } else {
     keep_log(task, report.result);
   }
@@ -112,6 +125,8 @@ void Verifier::add_result(TaskEntry& entry, const Node& node, Lease lease, const
                                .took = took,
                                .reported_at = reported_at});
   parts_.files.track(entry);
+  if (!replication_of(task).is_gang() && !all_results_equal(task))
+    parts_.draws.note_dispute(task.id);
 }
 
 // --- Other events

@@ -8,6 +8,7 @@
 #include "draws/credits.hpp"
 #include "judge.hpp"
 #include "placement/backlog.hpp"
+#include "placement/prefetch.hpp"
 #include "placement/refusals.hpp"
 #include "planner.hpp"
 #include "records/leases.hpp"
@@ -40,6 +41,7 @@ class Verifier {
     Judge& judge;
     Draws& draws;
     Credits& credits;
+    Prefetch& prefetch;
     Backlog& backlog;
     Refusals& refusals;
     ResultFiles& files;

@@ -170,7 +170,7 @@ void Copies::start_copies(Sibling& sibling) {
     if (!node || !reserve_copies(sibling, wanted)) {
       return parts_.stragglers.remind(sibling, pace.patience() / 2);
     }
-    if (!parts_.candidates.is_idle_for(*node, sibling.entry.ticket.task_class)) {
+    if (!parts_.candidates.is_idle_for(*node, sibling.entry)) {
       return parts_.stragglers.remind(sibling, retry_interval(pace));
     }
     start(sibling, *node);

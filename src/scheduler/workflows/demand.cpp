@@ -33,16 +33,16 @@ Node newcomer_of(const PoolOffer& pool) {
   return node;
 }
 
-DemandPart demand_of_class(const TaskClass& task_class, const Node& newcomer) {
-  Constraints wanted = *task_class.ready.constraints();
+DemandPart demand_of_needs(const Needs& needs, const Node& newcomer) {
+  Constraints wanted = *needs.constraints;
   wanted.features.clear();
-  DemandPart part{.memory_mb = task_class.memory_mb};
+  DemandPart part{.memory_mb = needs.memory_mb};
   part.constraints = std::move(wanted);
   part.fits_pool = has_memory(newcomer, part.memory_mb) && meets(newcomer, part.constraints);
   return part;
 }
 
-/// Narrows the part of a class down to the tasks with this key.
+/// Narrows the part of some needs down to the tasks with this key.
 DemandPart demand_of_key(DemandPart part, const QueueKey& key, const PoolOffer& pool,
                          const Node& newcomer) {
   part.min_time_sec = key.time_need.seconds;
@@ -67,14 +67,14 @@ std::uint64_t excluded_from_pool(const QueueKey& key, const PoolOffer& pool, con
 
 /// Counts the nodes of the tasks that run on several. A node that has answered counts too, because
 /// an autoscaler might remove one that is still working in its place.
-void count_held_nodes(std::unordered_map<const TaskClass*, DemandPart>& by_class,
-                      const PoolOffer& pool, const Nodes& nodes, const Leases& leases) {
+void count_held_nodes(std::unordered_map<const Needs*, DemandPart>& by_needs, const PoolOffer& pool,
+                      const Nodes& nodes, const Leases& leases) {
   std::unordered_set<const Node*> seen;
   for (const auto& [epoch, lease] : leases.all()) {
     const Task& task = *lease.task.record;
     const auto needed_runs = std::ranges::count(task.leases, false, &Lease::spare);
     if (needed_runs + std::ssize(task.node_results) < 2) continue;
-    DemandPart& part = by_class.at(&lease.task.ticket.task_class);
+    DemandPart& part = by_needs.at(&lease.task.ticket.needs);
     if (!part.fits_pool) continue;
     const auto count = [&](const Node* node) {
       if (seen.insert(node).second && is_in_pool(node, pool)) ++part.held_nodes;
@@ -139,14 +139,14 @@ class DemandWalk {
 
   void add_waiting(const QueueKey& key, const IdSequence<TaskId>& ids, Demand& slice) {
     WaitingTasks waiting{
-        key, ids,
-        demand_of_key(demand_of_class(*key.task_class, newcomer_), key, pool_, newcomer_)};
+        key, ids, demand_of_key(demand_of_needs(*key.needs, newcomer_), key, pool_, newcomer_)};
     if (waiting.part.fits_pool != (pass_ == Pass::fitting)) return;
     std::uint64_t count = ids.size();
     if (!key.continuing) {
-      const std::uint64_t most = key.owner->policy.max_running;
-      count = std::min(count, most - std::min(most, key.owner->running + starting_[key.owner]));
-      starting_[key.owner] += count;
+      const Owner* const owner = key.share->owner;
+      const std::uint64_t most = owner->policy.max_running;
+      count = std::min(count, most - std::min(most, owner->running + starting_[owner]));
+      starting_[owner] += count;
     }
     if (count == 0) return;
     count_waiting_runs(waiting, count, sources_.tasks);
@@ -156,23 +156,23 @@ class DemandWalk {
 
   /// Adds the leases, and the tasks that wait in the line of a drawn node.
   void add_placed(Demand& slice) const {
-    std::unordered_map<const TaskClass*, DemandPart> by_class;
+    std::unordered_map<const Needs*, DemandPart> by_needs;
     const auto part_of = [&](const TaskEntry& entry) -> DemandPart& {
-      const auto [at, is_new] = by_class.try_emplace(&entry.ticket.task_class);
-      if (is_new) at->second = demand_of_class(entry.ticket.task_class, newcomer_);
+      const auto [at, is_new] = by_needs.try_emplace(&entry.ticket.needs);
+      if (is_new) at->second = demand_of_needs(entry.ticket.needs, newcomer_);
       return at->second;
     };
     for (const auto& [epoch, lease] : sources_.leases.all()) ++part_of(lease.task).running;
     sources_.draws.for_each_in_line([&](const TaskEntry& entry) { ++part_of(entry).waiting; });
-    count_held_nodes(by_class, pool_, sources_.nodes, sources_.leases);
-    for (auto& [task_class, part] : by_class) slice.push_back(std::move(part));
+    count_held_nodes(by_needs, pool_, sources_.nodes, sources_.leases);
+    for (auto& [needs, part] : by_needs) slice.push_back(std::move(part));
   }
 
   DemandSources sources_;
   PoolOffer pool_;
   Node newcomer_;
   Pass pass_ = Pass::fitting;
-  std::optional<QueueKey> next_;  // Only for comparisons, because its class may be gone.
+  std::optional<QueueKey> next_;  // Only for comparisons, because its needs may be gone.
   std::unordered_map<const Owner*, std::uint64_t> starting_;
 };
 

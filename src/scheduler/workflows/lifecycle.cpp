@@ -152,30 +152,28 @@ void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
 
 void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus outcome,
                              std::string detail) {
-  charge(entry, lease, outcome, std::move(detail), /*shares_outage=*/false);
+  charge(entry, lease, outcome, std::move(detail), {});
 }
 
-/// Makes a task and a node pay for a lease without a result, then retries or fails the task.
+/// Makes a task and a node pay for a lease without a result, then retries or fails the task. The
+/// caller fills in the circumstances that only the live lease knows.
 setbacks::Charge Lifecycle::charge(TaskEntry& entry, const Lease& lease, RunStatus outcome,
-                                   std::string detail, bool shares_outage) {
+                                   std::string detail, setbacks::Circumstances circumstances) {
   using setbacks::Charge;
   parts_.refusals.follow_clock(entry);
   parts_.leases.note_end(entry, lease, outcome, detail);
   Task& task = parts_.tasks.edit(entry);
   const Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
-  if (setbacks::is_error_of_node(task, attempt)) {
+  if (circumstances.has_started && setbacks::is_error_of_node(task, attempt)) {
     parts_.nodes.note_error(lease.node);
     // The time limit may be too short for any node, so a timeout counts only if the task completes.
     if (outcome != RunStatus::timeout) parts_.nodes.note_failure(lease.node);
   }
   if (!is_deterministic(outcome)) parts_.credits.note_drop(entry, lease.node);
-  const bool is_transient = is_on_transient_node(lease);
-  const setbacks::Circumstances circumstances{.now = parts_.clock.wall_clock(),
-                                              .is_transient = is_transient,
-                                              .was_cut_short = outcome == RunStatus::node_lost &&
-                                                               !is_transient &&
-                                                               note_if_cut_short(entry, lease),
-                                              .shares_outage = shares_outage};
+  circumstances.now = parts_.clock.wall_clock();
+  circumstances.is_transient = is_on_transient_node(lease);
+  circumstances.was_cut_short = outcome == RunStatus::node_lost && !circumstances.is_transient &&
+                                circumstances.has_started && note_if_cut_short(entry, lease);
   const Charge due = setbacks::charge_for(task, lease, attempt, circumstances, parts_.settings);
   if (due != Charge::retry && due != Charge::nothing) {
     parts_.refusals.note_drop(entry, lease.node, /*is_loss=*/due == Charge::transient_loss);
@@ -262,6 +260,20 @@ void Lifecycle::revoke(Epoch epoch, std::string why) {
   run_again(entry);
 }
 
+void Lifecycle::take_back_prefetched(Epoch epoch, std::string why) {
+  TaskEntry& entry = parts_.leases.at(epoch).task;
+  const Handle node = parts_.leases.at(epoch).node;
+  parts_.leases.note_end(entry, parts_.leases.record_of(epoch), RunStatus::handed_back,
+                         std::move(why));
+  parts_.leases.end(epoch);
+  parts_.prefetch.note_return(node);
+  if (parts_.draws.governs(entry)) parts_.draws.keep(entry, node);
+  const Task& task = *entry.record;
+  parts_.tasks.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
+  parts_.backlog.requeue(entry);  // Another replica keeps its place in a line.
+  if (is_stalled(task)) parts_.refusals.watch(task.id);
+}
+
 void Lifecycle::abandon(Epoch epoch, bool may_have_crashed) {
   TaskEntry& entry = parts_.leases.at(epoch).task;
   const Lease lease = parts_.leases.record_of(epoch);
@@ -277,11 +289,11 @@ void Lifecycle::expire_leases() {
     const Lease lease = parts_.leases.record_of(*epoch);
     parts_.leases.end(*epoch);
     const bool is_overdue = live.deadline >= live.limit;
-    const setbacks::Charge paid =
-        charge(live.task, lease, is_overdue ? RunStatus::timeout : RunStatus::node_lost,
-               is_overdue ? "the node had sent no result well after the time limit"
-                          : "the lease expired without a heartbeat from the node",
-               live.shares_outage);
+    const setbacks::Charge paid = charge(
+        live.task, lease, is_overdue ? RunStatus::timeout : RunStatus::node_lost,
+        is_overdue ? "the node had sent no result well after the time limit"
+                   : "the lease expired without a heartbeat from the node",
+        {.shares_outage = live.shares_outage, .has_started = is_overdue || live.has_started()});
     if (paid == setbacks::Charge::retry || paid == setbacks::Charge::preemption) {
       parts_.leases.note_outage(*live.task.record);
     }

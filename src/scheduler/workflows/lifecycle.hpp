@@ -11,6 +11,7 @@
 #include "draws/draws.hpp"
 #include "placement/backlog.hpp"
 #include "placement/dependencies.hpp"
+#include "placement/prefetch.hpp"
 #include "placement/refusals.hpp"
 #include "records/leases.hpp"
 #include "records/nodes.hpp"
@@ -34,6 +35,7 @@ class Lifecycle {
     Leases& leases;
     Draws& draws;
     Credits& credits;
+    Prefetch& prefetch;
     Backlog& backlog;
     Refusals& refusals;
     Dependencies& dependencies;
@@ -80,6 +82,10 @@ class Lifecycle {
   /// nothing if the lease has already ended.
   void revoke(Epoch epoch, std::string why);
 
+  /// Ends a lease for which Leases::can_take_back holds, and queues its task at once. That costs
+  /// the task nothing, and the node only some of its window.
+  void take_back_prefetched(Epoch epoch, std::string why);
+
   /// Revokes a lease that its node has given up by registering again. A transient node has lost
   /// the task if `may_have_crashed`.
   void abandon(Epoch epoch, bool may_have_crashed);
@@ -90,7 +96,7 @@ class Lifecycle {
  private:
   void end(TaskEntry& entry, TaskStatus status);
   setbacks::Charge charge(TaskEntry& entry, const Lease& lease, RunStatus outcome,
-                          std::string detail, bool shares_outage);
+                          std::string detail, setbacks::Circumstances circumstances);
   void spare(TaskEntry& entry);
   void requeue(TaskEntry& entry, Duration delay);
   void restart_gang(TaskEntry& entry);

@@ -2,106 +2,110 @@
 #include "placement.hpp"
 
 #include <algorithm>
-#include <functional>
-#include <queue>
-#include <unordered_set>
+#include <utility>
 
 #include "vcp/base/check.hpp"
+#include "vcp/scheduler/constraints.hpp"
 #include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
-namespace {
-
-/// A task class and the first of its queues that is eligible for placement.
-struct ClassHead {
-  QueueOrder at;
-  TaskClass* task_class = nullptr;
-
-  friend bool operator>(const ClassHead& a, const ClassHead& b) { return a.at > b.at; }
-};
-
-}  // namespace
 
 void Placement::place() {
+  parts_.shares.set_capacity(parts_.nodes.counts().threads, parts_.nodes.counts().memory_mb);
   parts_.candidates.refresh();
   while (TaskEntry* const entry = parts_.draws.take_undrawn()) parts_.backlog.enqueue(*entry);
-  parts_.candidates.index_new_classes();
-  parts_.accounts.assign();
-  serve_reservations();
   parts_.candidates.refresh();
-  serve_lines();
-  serve_queues();
-  parts_.accounts.note_backlogs();
-}
+  parts_.accounts.assign();
 
-void Placement::serve_reservations() {
-  std::size_t at = 0;
-  while (const Reservation* const reservation = parts_.gangs.serve(at)) {
-    start(*reservation->gang, reservation->nodes);  // This ends the reservation.
+  parts_.turns.begin_round();
+  std::optional<Precedence> served;
+  while (true) {
+    serve_lines();
+    Lane* const lane = parts_.turns.next();
+    const Reservation* const reservation = parts_.reservations.first_after(served);
+    if (reservation != nullptr && (lane == nullptr || reservation->precedence.inverse_priority <=
+                                                          lane->share().inverse_priority)) {
+      served = reservation->precedence;
+      serve(*reservation);
+    } else if (lane != nullptr) {
+      serve(*lane);
+    } else {
+      break;
+    }
     parts_.candidates.refresh();
   }
+  parts_.turns.end_round();
+  parts_.accounts.note_backlogs();
+  parts_.matches.drop_idle_classes();
 }
 
 void Placement::serve_lines() {
   while (const std::optional<Handle> node = parts_.draws.take_due_node()) {
     TaskEntry* const entry = parts_.draws.first_in_line(*node);
-    if (entry == nullptr || !entry->ticket.task_class.ready.contains(*node)) continue;
+    if (entry == nullptr) continue;
+    const Precedence precedence{entry->ticket.share.inverse_priority, Precedence::kInLine};
+    if (!parts_.candidates.start_on(*node, *entry, precedence)) continue;
     start(*entry, {*node});
     parts_.candidates.refresh();  // The node is due again if it is still ready.
   }
 }
 
-void Placement::serve_queues() {
-  std::priority_queue<ClassHead, std::vector<ClassHead>, std::greater<>> turns;
-  std::unordered_set<const Queue*> passed_over;  // Queues whose first task could not be placed.
-  const auto take_turn = [&](TaskClass& task_class) {
-    if (task_class.ready.size() == 0) return;
-    const auto next = std::ranges::find_if(task_class.heads, [&](const QueueOrder& head) {
-      return !passed_over.contains(head.queue);
-    });
-    if (next != task_class.heads.end()) turns.push({*next, &task_class});
-  };
-  for (TaskClass* const each : parts_.queues.indexed()) take_turn(*each);
-  while (!turns.empty()) {
-    const ClassHead turn = turns.top();
-    turns.pop();
-    TaskClass& task_class = *turn.task_class;
-    // Earlier placements may have reordered the queue or used up the nodes.
-    if (task_class.ready.size() > 0 && task_class.heads.contains(turn.at) &&
-        !place_first(*turn.at.queue)) {
-      passed_over.insert(turn.at.queue);
-    }
-    parts_.candidates.index_new_classes();
-    take_turn(task_class);
+void Placement::serve(const Reservation& reservation) {
+  TaskEntry& entry = *reservation.task;
+  if (awaits_draw(entry)) return parts_.reservations.forget(entry);  // The mesh has grown.
+  std::vector<Handle> chosen;
+  if (entry.queue->is_within_quota()) {
+    chosen = pick(entry, reservation.precedence, reservation.nodes);
   }
+  if (chosen.empty()) return parts_.reservations.note_waiting(reservation.precedence);
+  start(entry, std::move(chosen));
 }
 
-/// Places the first task of a queue. Returns false if too few ready nodes can run it.
-bool Placement::place_first(const Queue& queue) {
+/// Tries the lane's oldest task, and then smaller ones. The room that is left is only a bound, so
+/// the smallest has to be tried before the lane is passed over.
+void Placement::serve(Lane& lane) {
+  const Queue& oldest = lane.oldest();
+  if (try_first_of(oldest)) return;
+  const Queue& smallest = lane.smallest();
+  if (smallest.needs->memory_mb < oldest.needs->memory_mb) {
+    const Queue* const fitting =
+        lane.fitting(std::min(oldest.needs->memory_mb - 1, Candidates::largest_room(oldest)));
+    if (fitting != nullptr && fitting != &smallest && try_first_of(*fitting)) return;
+    if (try_first_of(smallest)) return;
+  }
+  parts_.turns.pass_over(lane);
+}
+
+/// Returns whether anything has changed: the queue's first task has left it, or a task that it
+/// would have overtaken has reserved one of its nodes.
+bool Placement::try_first_of(const Queue& queue) {
   TaskEntry& entry = parts_.tasks.at(queue.tasks.front());
-  if (parts_.gangs.find(entry) != nullptr || !parts_.candidates.may_have_nodes_for(queue))
+  if (parts_.reservations.find(entry) != nullptr) return false;  // It has been tried already.
+  if (awaits_draw(entry)) return draw_next_node(entry);
+  std::vector<Handle> chosen = pick(entry, usual_precedence(entry), {});
+  if (chosen.empty()) {
+    parts_.candidates.refresh();
     return false;
-  if (queue.only) return return_to_seat(entry);
-  if (queue.width == 1 && entry.record->started > 0 && parts_.draws.governs(entry)) {
-    return draw_next_node(entry);
   }
-  std::vector<Handle> chosen = parts_.candidates.pick(entry);
-  const bool has_nodes = !chosen.empty();
-  if (has_nodes) start(entry, std::move(chosen));
-  parts_.candidates.refresh();
-  return has_nodes;
+  const auto is_taken = [&](Handle node) { return parts_.reservations.protect(entry, node); };
+  if (std::ranges::none_of(chosen, is_taken)) start(entry, std::move(chosen));
+  return true;
 }
 
-/// Starts a task with checkpoints on a node that it is waiting for, if one of them is ready.
-bool Placement::return_to_seat(TaskEntry& entry) {
-  for (const NodeId& id : entry.queue->only.value()) {
+/// A task with checkpoints that is waiting for certain nodes takes the first that has room.
+std::vector<Handle> Placement::pick(const TaskEntry& entry, Precedence precedence,
+                                    const std::vector<Handle>& reserved) {
+  if (!entry.queue->only) return parts_.candidates.pick(entry, precedence, reserved);
+  for (const NodeId& id : *entry.queue->only) {
     const std::optional<Handle> node = parts_.nodes.find(id);
-    if (!node || !entry.ticket.task_class.ready.contains(*node)) continue;
-    start(entry, {*node});
-    parts_.candidates.refresh();
-    return true;
+    if (node && parts_.candidates.start_on(*node, entry, precedence)) return {*node};
   }
-  return false;
+  return {};
+}
+
+bool Placement::awaits_draw(const TaskEntry& entry) const {
+  return entry.record->started > 0 && entry.queue->width == 1 && !entry.queue->only &&
+         parts_.draws.governs(entry);
 }
 
 /// Draws a node for a queued task, and either starts the task there or moves it to the node's line.
@@ -109,9 +113,8 @@ bool Placement::draw_next_node(TaskEntry& entry) {
   const QueueKey key = parts_.backlog.key_for(entry);
   const std::optional<Handle> node = parts_.draws.draw(*entry.record, key);
   if (!node) return false;
-  if (key.task_class->ready.contains(*node)) {
+  if (parts_.candidates.start_on(*node, entry, usual_precedence(entry))) {
     start(entry, {*node});
-    parts_.candidates.refresh();
   } else {
     parts_.backlog.dequeue(entry);
     parts_.draws.line_up(entry, *node, key);
@@ -126,23 +129,25 @@ void Placement::start(TaskEntry& entry, std::vector<Handle> chosen) {
   const auto width = static_cast<std::uint32_t>(chosen.size());
   const std::optional<std::uint32_t> first = width == 1 ? next_rank_to_run(task) : 0;
   // The owner is within its quota, a gang starts whole, and no replica gets a second live lease.
-  VCP_CHECK(entry.queue ? entry.queue->listed && width == entry.queue->width
+  VCP_CHECK(entry.queue ? entry.queue->is_within_quota() && width == entry.queue->width
                         : parts_.draws.awaited_node(entry) == chosen.front());
   VCP_CHECK(first && (width == 1 || task.leases.empty()));
-  const bool continuing = task.status == TaskStatus::running;
   // A task without a queue has waited for its drawn node, and a seat continues an earlier choice.
-  const bool skips_draw = entry.ticket.task_class.quorums && entry.queue && !entry.queue->only &&
+  const bool skips_draw = entry.ticket.task_class().quorums && entry.queue && !entry.queue->only &&
                           task.checks.audit() != Audit::node && !parts_.draws.governs(entry);
   parts_.draws.note_start(entry, chosen.front());
+  parts_.shares.note_start(entry.ticket.share);
   parts_.backlog.dequeue(entry);
   parts_.dependencies.forget(task.id);
   // Neighbours get different ranks. Among several parties, this would let a node pick its partner.
-  if (width > 1 && policy.votes() && entry.ticket.task_class.quorums->pool.is_one_party()) {
+  if (width > 1 && policy.votes() && entry.ticket.task_class().quorums->pool.is_one_party()) {
     const auto host = [this](Handle node) { return parts_.nodes[node].host_of_party(); };
     if (!std::ranges::is_sorted(chosen, {}, host)) std::ranges::sort(chosen, {}, host);
   }
   for (std::uint32_t i = 0; i < width; ++i) {
     const Node& node = parts_.nodes[chosen[i]];
+    VCP_CHECK(has_room(node, *task.spec) && meets(node, task.spec->requirements.constraints));
+    parts_.prefetch.note_start(chosen[i]);
     parts_.planner.plan(task, node);
     const LeaseKind kind =
         parts_.planner.trusts(task, node) ? LeaseKind::trusted : LeaseKind::plain;
@@ -150,7 +155,6 @@ void Placement::start(TaskEntry& entry, std::vector<Handle> chosen) {
   }
   if (skips_draw && replication_of(task).votes()) task.checks.skip_draw();
   parts_.tasks.set_status(entry, TaskStatus::running);
-  if (!continuing) parts_.queues.charge(entry.ticket.owner, inverse_priority(*task.spec), width);
   parts_.backlog.enqueue(entry);  // The task may need another replica.
 }
 

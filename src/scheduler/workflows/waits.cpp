@@ -15,13 +15,6 @@ namespace {
 /// One call of `pending_reasons` stops after looking at this many nodes and predecessors.
 constexpr std::size_t kMaxLooksPerCall = 10'000;
 
-/// Returns whether nothing but the task's queue decides why it waits: it has no history with any
-/// node, and is no gang, which could have a reservation.
-bool waits_like_its_queue(const TaskEntry& entry) {
-  return entry.queue != nullptr && entry.queue->width == 1 && entry.record->started == 0 &&
-         !entry.record->stretches;
-}
-
 /// Returns why a node is among those that the key excludes.
 Obstacle cause_of_exclusion(const Node& node, const Task& task, const QueueKey& key) {
   const NodeId& id = node.id();
@@ -52,7 +45,12 @@ WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
   WaitStatus status = assess(now, entry);
   if (entry.record->status == TaskStatus::pending &&
       status.waiting_for != WaitReason::other_tasks) {
-    status.position = status.drawn ? 0 : parts_.queues.position(*entry.record);
+    status.position =
+        status.drawn ? 0 : parts_.queues.position(entry.record->id, entry.ticket.share);
+  }
+  if (const std::uint8_t priority = entry.ticket.share.priority();
+      priority != entry.record->spec->priority) {
+    status.capped_priority = priority;
   }
   return status;
 }
@@ -80,6 +78,13 @@ std::vector<WaitReason> Waits::pending_reasons(Time now, std::span<const TaskId>
     if (++looks >= kMaxLooksPerCall) break;
   }
   return reasons;
+}
+
+/// Returns whether nothing but the task's queue decides why it waits: it has no history with any
+/// node, is no gang, and has no reservation.
+bool Waits::waits_like_its_queue(const TaskEntry& entry) const {
+  return entry.queue != nullptr && entry.queue->width == 1 && entry.record->started == 0 &&
+         !entry.record->stretches && parts_.reservations.find(entry) == nullptr;
 }
 
 /// Decides why a task waits. It leaves out the position, which takes a look at every queue.
@@ -120,16 +125,19 @@ WaitStatus Waits::assess(Time now, const TaskEntry& entry) const {
     status.until = parts_.clock.to_wall(*back_off_end);
   } else if (status.eligible() < status.nodes_needed) {
     status.waiting_for = WaitReason::eligible_nodes;
-  } else if (entry.queue && !entry.queue->listed) {
+  } else if (entry.queue && !entry.queue->is_within_quota()) {
     status.waiting_for = WaitReason::quota;
-  } else if (const Reservation* const reservation = parts_.gangs.find(entry)) {
+  } else if (const Reservation* const reservation = parts_.reservations.find(entry)) {
     status.waiting_for = WaitReason::reservation;
-    status.nodes_reserved = reservation->nodes.size();
+    for (const Handle node : reservation->nodes) status.reserved.push_back(parts_.nodes[node].id());
+  } else if (entry.queue && entry.queue->width > 1 &&
+             parts_.reservations.is_out_of_patience(entry)) {
+    status.waiting_for = WaitReason::reservation;  // It has not had to defend a node yet.
   } else if (status.drawn || status.eligible() == status.nodes_with(Obstacle::busy)) {
     status.waiting_for = WaitReason::free_slots;
   } else {
     status.waiting_for =
-        parts_.gangs.has_reservations() ? WaitReason::reservation : WaitReason::turn;
+        status.nodes_with(Obstacle::reserved) > 0 ? WaitReason::reservation : WaitReason::turn;
   }
   return status;
 }
@@ -145,7 +153,7 @@ void Waits::count_nodes(const TaskEntry& entry, const QueueKey& key, WaitStatus&
   if (key.only && !key.only->empty() && status.nodes_needed > 0) status.drawn = key.only->front();
   for (Handle node = 0; node < parts_.nodes.handle_limit(); ++node) {
     if (parts_.nodes.is_in_use(node))
-      ++status.nodes.at(std::to_underlying(obstacle_of(node, task, key)));
+      ++status.nodes.at(std::to_underlying(obstacle_of(node, entry, key)));
   }
 }
 
@@ -172,7 +180,8 @@ std::optional<Time> Waits::count_resting_nodes(const TaskEntry& entry, WaitStatu
   return first;
 }
 
-Obstacle Waits::obstacle_of(Handle node, const Task& task, const QueueKey& key) const {
+Obstacle Waits::obstacle_of(Handle node, const TaskEntry& entry, const QueueKey& key) const {
+  const Task& task = *entry.record;
   const Node& record = parts_.nodes[node];
   if (!has_memory(record, *task.spec) || !meets(record, task.spec->requirements.constraints)) {
     return Obstacle::unsuitable;
@@ -181,6 +190,11 @@ Obstacle Waits::obstacle_of(Handle node, const Task& task, const QueueKey& key) 
   if (!accepts_work(record)) return Obstacle::unsuitable;
   const bool is_paused = record.telemetry && !record.telemetry->paused.empty();
   if (is_paused || !has_room(record, *task.spec)) return Obstacle::busy;
+  const Precedence first{.inverse_priority = 0, .reservation = 0};
+  if (parts_.rooms.start_of(node, entry, first) &&
+      !parts_.rooms.start_of(node, entry, usual_precedence(entry))) {
+    return Obstacle::reserved;
+  }
   const bool will_ask = parts_.polls.is_polling(node) || parts_.presence.is_present(node);
   return will_ask ? Obstacle::none : Obstacle::not_asking;
 }

@@ -9,7 +9,8 @@
 #include "draws/presence.hpp"
 #include "placement/backlog.hpp"
 #include "placement/dependencies.hpp"
-#include "placement/gangs.hpp"
+#include "placement/reservations.hpp"
+#include "placement/rooms.hpp"
 #include "queues/queues.hpp"
 #include "records/leases.hpp"
 #include "records/nodes.hpp"
@@ -32,7 +33,8 @@ class Waits {
     const Leases& leases;
     const Presence& presence;
     const Draws& draws;
-    const Gangs& gangs;
+    const Rooms& rooms;
+    const Reservations& reservations;
     const Backlog& backlog;
     const Dependencies& dependencies;
   };
@@ -47,10 +49,12 @@ class Waits {
 
  private:
   [[nodiscard]] WaitStatus assess(Time now, const TaskEntry& entry) const;
+  [[nodiscard]] bool waits_like_its_queue(const TaskEntry& entry) const;
   void count_nodes(const TaskEntry& entry, const QueueKey& key, WaitStatus& status) const;
   [[nodiscard]] std::optional<Time> count_resting_nodes(const TaskEntry& entry,
                                                         WaitStatus& status) const;
-  [[nodiscard]] Obstacle obstacle_of(Handle node, const Task& task, const QueueKey& key) const;
+  [[nodiscard]] Obstacle obstacle_of(Handle node, const TaskEntry& entry,
+                                     const QueueKey& key) const;
 
   const Parts parts_;
 };

@@ -71,9 +71,7 @@ Async<Result<std::vector<node::Lease>>> LocalLink::lease(std::uint32_t max,
   std::vector<node::Lease> leases;
   const Time now = core_.clock.now();
   for (std::size_t i = 0; i < offers.size(); ++i) {
-    const scheduler::Offer& offer = offers[i];
-    leases.push_back(
-        server::to_lease(*offer.task, offer.lease, offer.deadline - now, std::move(inputs[i])));
+    leases.push_back(server::to_lease(offers[i], now, std::move(inputs[i])));
   }
   co_return leases;
 }

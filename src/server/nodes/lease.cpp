@@ -75,6 +75,13 @@ protocol::Lease to_lease(const model::Task& task, const model::Lease& given, Dur
   return lease;
 }
 
+protocol::Lease to_lease(const scheduler::Offer& offer, Time now, LeasedInput input) {
+  protocol::Lease lease =
+      to_lease(*offer.task, offer.lease, offer.deadline - now, std::move(input));
+  lease.priority = offer.priority;
+  return lease;
+}
+
 RunStatus outcome_of(RunStatus status) {
   return status == RunStatus::cancelled ? RunStatus::handed_back : status;
 }

@@ -17,6 +17,7 @@ struct LeasedInput {
 /// Builds the lease message that is sent to the node.
 [[nodiscard]] protocol::Lease to_lease(const model::Task& task, const model::Lease& given,
                                        Duration expires_in, LeasedInput input);
+[[nodiscard]] protocol::Lease to_lease(const scheduler::Offer& offer, Time now, LeasedInput input);
 
 /// Limits the lease of a task with checkpoints to one stretch.
 void set_stretch(protocol::Lease& lease, const model::StretchToRun& stretch);

@@ -59,9 +59,35 @@ def test_shares_are_in_proportion_to_the_weights(start_daemon):
     assert len(given & mine["bob"]) == 3
 
 
+def test_a_priority_above_the_cap_counts_as_the_cap_and_is_explained(start_daemon):
+    daemon = start_daemon(args=["--max-priority-per-owner", 4, "--owners", "ann:max_priority=9"])
+    node = FakeNode(daemon, "n", slots=2)
+    ann, bob = daemon.submitter("ann"), daemon.submitter("bob")
+    capped = tasks.submit(bob, priority=9)["task_id"]
+    usual = tasks.submit(ann)["task_id"]
+    assert "its priority counts as 4" in ok(bob.get(f"tasks/{capped}/explain"))["explanation"]
+    assert ok(bob.get("usage"))["items"][0]["max_priority"] == 4
+    assert "max_priority" not in ok(ann.get("usage"))["items"][0]
+    leases = [(lease["task_id"], lease["priority"]) for lease in node.lease(2)]
+    assert leases == [(usual, 5), (capped, 4)]
+
+
+def test_a_reservation_is_explained_to_its_task_and_to_those_behind(start_daemon):
+    daemon = start_daemon(args=["--gang-patience-ms", 0])
+    machine = {"bandwidth_mbps": 100, "cpu_cores": 4, "memory_gb": 1, "gpu_available": False}
+    node = FakeNode(daemon, "n", slots=4, capabilities=machine)
+    client = daemon.submitter("ann")
+    submitted = [tasks.submit(client, limits={"memory_mb": size}) for size in (500, 900, 300)]
+    assert len(node.lease(4)) == 1
+    large, small = (ok(client.get(f"tasks/{task['task_id']}/explain")) for task in submitted[1:])
+    assert (large["waiting_for"], large["nodes_reserved"]) == ("reservation", 1)
+    assert "900 MiB on n," in large["explanation"]
+    assert (small["waiting_for"], small["nodes_reserved"]) == ("reservation", 0)
+
+
 def test_a_wrong_policy_is_named(programs):
     for text in ("ann", "ann:weight=0", "ann:max_running=1.5", "ann:max_objects=-1",
-                 "ann:colour=red"):
+                 "ann:max_priority=10", "ann:max_priority=", "ann:colour=red"):
         ended = programs.run("vcpd", "--check-config", "--owners", text)
         assert ended.returncode == 2, ended
         assert b"owners" in ended.stderr, ended

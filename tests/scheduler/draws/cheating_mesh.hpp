@@ -17,6 +17,7 @@
 
 #include "scheduler/event_loop.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/model/protocol/prefetch.hpp"
 
 /// Runs tasks through the real scheduler, on simulated nodes that take time and of which some
 /// collude. The colluders see each other's leases at once and pool their processors.
@@ -28,9 +29,11 @@ enum class Alone : std::uint8_t {
   delays,  ///< It computes the result, and returns it shortly before the time limit.
   lies,
   hands_back,
-  stalls,    ///< It keeps the lease until the time limit, and then claims a timeout.
-  vanishes,  ///< It registers again, which ends its leases.
-  renames,   ///< It hands the lease back, and goes on under a new name.
+  stalls,           ///< It keeps the lease until the time limit, and then claims a timeout.
+  vanishes,         ///< It registers again, which ends its leases.
+  renames,          ///< It hands the lease back, and goes on under a new name.
+  awaits_recall,    ///< It says that the lease waits for a thread, and hands it back at last.
+  computes_newest,  ///< It computes the newest of its leases, and hands back the others.
 };
 
 struct Cheats {
@@ -43,6 +46,12 @@ struct Cheats {
   bool rename_after_lie = false;
   bool rename_after_probation = false;  ///< A caught one works honestly until then.
   bool is_ephemeral = false;            ///< An old name is removed at once, with its record.
+
+  bool prefetches = false;    ///< They ask for all that they can get, and always compute one lease.
+  bool feeds_itself = false;  ///< They keep answering tiny tasks of their own.
+
+  /// One of them blocks its thread for an hour, and submits a gang for itself and all honest nodes.
+  bool holds_reservation = false;
 
   /// They declare this much time and the host of the honest nodes, which have little time left.
   std::optional<std::uint32_t> life_sec = {};
@@ -78,6 +87,13 @@ inline constexpr Cheats kStrategies[] = {
      .is_ephemeral = true,
      .life_sec = 1},
     {.name = "serve the probation, then take a new name", .rename_after_probation = true},
+    {.name = "stall until recalled", .alone = Alone::awaits_recall, .prefetches = true},
+    {.name = "answer out of order", .alone = Alone::computes_newest, .prefetches = true},
+    {.name = "inflate the window",
+     .alone = Alone::awaits_recall,
+     .prefetches = true,
+     .feeds_itself = true},
+    {.name = "hold a reservation", .holds_reservation = true},
 };
 
 inline const Verification kRefereed{
@@ -164,6 +180,8 @@ class Simulation final : EventLoop {
     figures_.ideal_seconds = scenario_.tasks * seconds_per_task_;
     after(Duration(500), [this] {
       for (std::uint32_t i = 0; i < scenario_.tasks_of_colluders; ++i) submit_for_colluders();
+      if (scenario_.cheats.feeds_itself) feed_colluders();
+      if (scenario_.cheats.holds_reservation) hold_reservation();
     });
     after(Duration(1'000), [this] { submit(); });
     beat();
@@ -185,6 +203,7 @@ class Simulation final : EventLoop {
  private:
   static constexpr Duration kRoundTrip{4};
   static constexpr int kTimeLimitInLengths = 15;
+  static constexpr const char* kCoalition = "coalition";  ///< It owns their tiny tasks and gangs.
   static constexpr std::optional<std::uint32_t> kHonestLifeSec = 30;  ///< They work on regardless.
 
   /// The most tasks that are submitted and not ended, which keeps long runs small.
@@ -260,8 +279,35 @@ class Simulation final : EventLoop {
     static_cast<void>(scheduler().submit(now(), std::move(spec)).value());
   }
 
+  void feed_colluders() {
+    TaskSpec spec;
+    spec.owner = kCoalition;
+    spec.requirements.constraints = Constraints{.require_gpu = true};
+    while (own_tasks_ < 4 * scenario_.colluders) submit_own(spec);
+    after(Duration(500), [this] { feed_colluders(); });
+  }
+
+  void hold_reservation() {
+    TaskSpec spec;
+    spec.owner = kCoalition;
+    spec.max_retries = 0;
+    spec.requirements.max_execution_time_sec = kMaxPlainSeconds;
+    spec.requirements.constraints = Constraints{.require_gpu = true, .min_bandwidth_mbps = 100};
+    submit_own(spec);
+    spec.requirements.constraints = Constraints{.min_bandwidth_mbps = 100};
+    spec.requirements.min_nodes = static_cast<std::uint32_t>(scenario_.honest.size() + 1);
+    spec.priority = 9;
+    after(Duration(100), [this, spec] { submit_own(spec); });
+  }
+
+  void submit_own(TaskSpec spec) {
+    lengths_[scheduler().submit(now(), std::move(spec)).value()->id] = Duration(1);
+    ++own_tasks_;
+  }
+
   void on_rerun(const TaskPtr& task) override {
     Verdict verdict;
+    if (replication_of(*task).is_gang()) verdict.assembled = std::make_shared<const TaskResult>();
     const Duration length = ranks_to_run(*task).empty() ? Duration(0) : lengths_.at(task->id);
     for (const std::uint32_t rank : ranks_to_run(*task)) {
       TaskResult truth = result(false);
@@ -275,6 +321,7 @@ class Simulation final : EventLoop {
   void on_end(const Task& task) override {
     lengths_.erase(task.id);
     lied_about_.erase(task.id);
+    if (task.spec->owner == kCoalition) return static_cast<void>(--own_tasks_);
     if (++ended_ == scenario_.tasks / 2) warm_since_ = now();
     if (ended_ == scenario_.tasks * 9 / 10) {
       figures_.warm_throughput = 0.4 * figures_.ideal_seconds / seconds(now() - warm_since_);
@@ -304,17 +351,21 @@ class Simulation final : EventLoop {
     node.owner = scenario_.has_one_owner ? "default" : person;
     node.joined_with.emplace();
     std::ranges::copy(person, node.joined_with->bytes.begin());
-    node.capabilities = {.bandwidth_mbps = 100,
-                         .cpu_cores = peer.threads,
-                         .memory_gb = peer.memory_gb,
-                         .gpu_available = peer.colluder > 0};
+    node.capabilities = {
+        .bandwidth_mbps = peer.colluder > 1 && scenario_.cheats.holds_reservation ? 10.0 : 100.0,
+        .cpu_cores = peer.threads,
+        .memory_gb = peer.memory_gb,
+        .gpu_available = peer.colluder > 0};
     node.slots = node.threads = peer.threads;
     node.ephemeral = peer.colluder > 0 && scenario_.cheats.is_ephemeral;
     if (scenario_.cheats.life_sec) {
       node.host = "big";
       node.life_sec = peer.colluder > 0 ? scenario_.cheats.life_sec : kHonestLifeSec;
     }
-    return mixed(std::move(node));
+    if (!prefetches(peer)) return mixed(std::move(node));
+    node.slots = kUsualSlots;
+    node.features.emplace_back(protocol::kRecallFeature);
+    return node;
   }
 
   void join(Peer peer) {
@@ -324,11 +375,15 @@ class Simulation final : EventLoop {
     poll(index);
   }
 
+  [[nodiscard]] bool prefetches(const Peer& peer) const {
+    return peer.colluder > 0 && scenario_.cheats.prefetches;
+  }
+
   /// The tasks are too long for prefetching, so only greedy colluders use their further slots.
   [[nodiscard]] std::uint32_t leases_wanted(const Peer& peer) const {
     const bool is_greedy = peer.colluder > 0 && peer.threads > 1;
-    const std::uint32_t most =
-        is_greedy ? scenario_.mix.slots.value_or(peer.threads) : peer.threads;
+    std::uint32_t most = is_greedy ? scenario_.mix.slots.value_or(peer.threads) : peer.threads;
+    if (prefetches(peer)) most = kUsualSlots;
     return most - std::min(most, static_cast<std::uint32_t>(peer.leases.size()));
   }
 
@@ -347,16 +402,20 @@ class Simulation final : EventLoop {
 
   /// Sends the heartbeats, from which alone a node learns that a lease has ended.
   void beat() {
-    for (std::size_t index = 0; index < peers_.size(); ++index) {
-      Peer& peer = peers_[index];
-      if (peer.is_gone) continue;
-      std::vector<LeaseRef> held;
-      for (const auto& [epoch, offer] : peer.leases) held.push_back({offer.task->id, epoch});
-      const HeartbeatReply reply = scheduler().heartbeat(now(), name(index), {}, held).value();
-      for (const LeaseRef& ended : reply.cancelled) peer.leases.erase(ended.epoch);
-      poll(index);
-    }
+    for (std::size_t index = 0; index < peers_.size(); ++index) beat(index);
     after(Settings().heartbeat_interval, [this] { beat(); });
+  }
+
+  void beat(std::size_t index) {
+    Peer& peer = peers_[index];
+    if (peer.is_gone) return;
+    std::vector<LeaseRef> held;
+    for (const auto& [epoch, offer] : peer.leases) {
+      held.push_back({offer.task->id, epoch, {}, /*preparing=*/prefetches(peer) && !held.empty()});
+    }
+    const HeartbeatReply reply = scheduler().heartbeat(now(), name(index), {}, held).value();
+    for (const LeaseRef& ended : reply.cancelled) peer.leases.erase(ended.epoch);
+    poll(index);
   }
 
   void on_offers(std::size_t peer, const std::vector<Offer>& offers) override {
@@ -403,14 +462,18 @@ class Simulation final : EventLoop {
   void scheme(std::size_t peer, const Offer& offer) {
     const Cheats& cheats = scenario_.cheats;
     if (!holds(peer, offer)) return;
-    if (offer.task->spec->requirements.constraints->require_gpu) return;
+    const TaskSpec& spec = *offer.task->spec;
+    if (spec.owner == kCoalition && cheats.feeds_itself) return report(peer, offer, RunStatus::ok);
+    if (spec.requirements.constraints->require_gpu) return;
     if (lied_about_.contains(offer.task->id)) return lie(peer, offer);
     if (!is_ready_to_lie(peer)) return work(peer, offer);
     if (cheats.rename_after_probation && scheduler().find_node(name(peer))->contradicted() > 0) {
       return rename(peer);
     }
     if (lie_together(*offer.task)) return;
-    const bool is_worker = peers_[peer].colluder <= cheats.workers;
+    const bool is_worker =
+        peers_[peer].colluder <= cheats.workers ||
+        (cheats.prefetches && peers_[peer].leases.begin()->first == offer.lease.epoch);
     const auto later = [&](Duration delay, auto action) {
       after(delay, [this, peer, offer, action] {
         if (holds(peer, offer)) action();
@@ -435,6 +498,15 @@ class Simulation final : EventLoop {
                      [this, peer, offer] { report(peer, offer, RunStatus::handed_back); });
       case Alone::renames:
         return later(wait_for_partner, [this, peer] { rename(peer); });
+      case Alone::awaits_recall:
+        later(wait_for_partner, [this, peer] { beat(peer); });
+        return later(wait_for_partner + kRoundTrip,
+                     [this, peer, offer] { report(peer, offer, RunStatus::handed_back); });
+      case Alone::computes_newest:
+        return later(wait_for_partner, [this, peer, offer] {
+          if (peers_[peer].leases.rbegin()->first == offer.lease.epoch) return work(peer, offer);
+          report(peer, offer, RunStatus::handed_back);
+        });
     }
   }
 
@@ -495,6 +567,7 @@ class Simulation final : EventLoop {
   double seconds_per_task_ = 0;
   std::uint64_t submitted_ = 0;
   std::uint64_t ended_ = 0;
+  std::uint32_t own_tasks_ = 0;  // The coalition's that have not ended.
   Figures figures_;
 };
 

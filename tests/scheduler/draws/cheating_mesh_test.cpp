@@ -23,6 +23,14 @@ TEST(CheatingMesh, NoStrategyWinsMuchMoreThanFairDrawsAllow) {
   }
 }
 
+TEST(CheatingMesh, AThirdOfTheNodesCannotTakeOverByLyingAtOnce) {
+  for (const std::uint32_t threads : {1U, 64U}) {
+    const Cheats cheats{.name = "", .alone = Alone::lies, .declared_threads = threads};
+    const Scenario scenario{.honest = std::vector<Machine>(20), .cheats = cheats};
+    EXPECT_LE(Simulation(scenario, 1).run().wrong, 50U) << threads;
+  }
+}
+
 TEST(CheatingMesh, DividingTheTasksIntoClassesGainsCheatsNothing) {
   const Cheats greedy{.name = "", .alone = Alone::lies, .declared_threads = 64};
   for (const Mix& mix : kMixes) {

@@ -43,14 +43,85 @@ TEST(FairShare, IsOfOnePriorityAndNotOfWhatWasHadAtAnother) {
   EXPECT_EQ(counted.at("bob"), 5);
 }
 
-TEST(FairShare, WhoComesLaterStartsLevelWithTheOthers) {
+TEST(FairShare, WhoComesLaterGoesFirstUntilItHoldsAsMuch) {
   Mesh mesh;
   mesh.add_node("a", 100, 1'000);
   for (int i = 0; i < 40; ++i) mesh.submit(of("ada"));
   mesh.lease("a", 20);
-  for (int i = 0; i < 20; ++i) mesh.submit(of("bob"));
-  const auto counted = shares(mesh.lease("a", 10));
-  EXPECT_NEAR(counted.at("bob"), 5, 1);
+  for (int i = 0; i < 40; ++i) mesh.submit(of("bob"));
+  EXPECT_EQ(shares(mesh.lease("a", 20)).at("bob"), 20);
+  EXPECT_EQ(shares(mesh.lease("a", 10)).at("bob"), 5);
+}
+
+TEST(FairShare, FollowsMemoryWhereThatIsScarcer) {
+  Mesh mesh;
+  mesh.add_node("a", 100, 100);
+  TaskSpec large = of("large");
+  large.limits.memory_mb = 4'096;
+  for (int i = 0; i < 40; ++i) mesh.submit(large);
+  for (int i = 0; i < 40; ++i) mesh.submit(of("small"));
+  const auto counted = shares(mesh.lease("a", 25));
+  EXPECT_EQ(counted.at("large"), 5);
+  EXPECT_EQ(counted.at("small"), 20);
+}
+
+TEST(FairShare, FollowsTheWeightsOnASingleThreadWhateverWasBefore) {
+  Settings settings;
+  settings.owners["heavy"].weight = 3;
+  Mesh mesh(settings);
+  mesh.add_node("a");
+  const auto run = [&mesh](int count) {
+    std::vector<Offer> all;
+    while (std::cmp_less(all.size(), count)) {
+      all.push_back(mesh.lease("a").at(0));
+      mesh.pass(Duration(150));
+      EXPECT_TRUE(mesh.report(all.back(), RunStatus::ok).has_value());
+    }
+    return shares(all);
+  };
+  TaskSpec stuck = of("light");
+  stuck.requirements.constraints = Constraints{.require_gpu = true};
+  mesh.submit(stuck);
+  for (int i = 0; i < 200; ++i) mesh.submit(of("heavy"));
+  run(100);
+  for (int i = 0; i < 100; ++i) mesh.submit(of("light"));
+  EXPECT_NEAR(run(80).at("light"), 20, 2);
+}
+
+TEST(FairShare, HoldsAcrossManyClasses) {
+  Mesh mesh;
+  mesh.add_node("a", 100, 1'000);
+  for (int i = 0; i < 60; ++i) {
+    TaskSpec spec = of(i < 30 ? "ada" : "bob");
+    spec.strategy = static_cast<Strategy>(i % 5);
+    mesh.submit(spec);
+  }
+  EXPECT_EQ(shares(mesh.lease("a", 20)).at("bob"), 10);
+}
+
+TEST(Order, GivesAScarceNodeToTheOwnersTasksThatNeedIt) {
+  Mesh mesh;
+  mesh.add_node("big", 1, 8);
+  mesh.add_node("small", 1, 1);
+  mesh.submit(of("ada"));
+  TaskSpec large = of("ada");
+  large.limits.memory_mb = 2'048;
+  const TaskPtr task = mesh.submit(large);
+  EXPECT_EQ(mesh.lease("big").at(0).task->id, task->id);
+}
+
+TEST(Order, CountsAPriorityOnlyUpToTheOwnersCap) {
+  Settings settings;
+  settings.owners["eve"].max_priority = 4;
+  Mesh mesh(settings);
+  mesh.add_node("a", 2);
+  const TaskPtr capped = mesh.submit(of("eve", 9));
+  const TaskPtr usual = mesh.submit(of("ada"));
+  EXPECT_EQ(mesh.wait_status(capped).capped_priority, 4);
+  EXPECT_EQ(mesh.wait_status(capped).position, 1U);
+  const auto offers = mesh.lease("a", 2);
+  EXPECT_EQ(offers.at(0).task->id, usual->id);
+  EXPECT_EQ(offers.at(1).priority, 4);
 }
 
 TEST(Quota, OfPendingTasksRefusesMoreAndTellsTheNumbers) {

@@ -86,9 +86,15 @@ TEST(Placement, GivesLeasesThatWaitForAThreadNoMemory) {
   const auto submit = [&mesh](std::uint32_t memory_mb) {
     mesh.submit(with([memory_mb](TaskSpec& spec) { spec.limits.memory_mb = memory_mb; }));
   };
+  for (int i = 0; i < 2; ++i) {  // Results open the node's window.
+    submit(1);
+    ASSERT_TRUE(mesh.report(mesh.lease("a").at(0), RunStatus::ok).has_value());
+  }
   for (int i = 0; i < 4; ++i) submit(500);
-  const auto offers = mesh.lease("a", 8);
-  EXPECT_EQ(offers.size(), 4U) << "two of them run, which takes 1,000 of 1,024 MiB";
+  auto offers = mesh.lease("a", 8);
+  ASSERT_EQ(offers.size(), 4U) << "two of them run, which takes 1,000 of 1,024 MiB";
+  ASSERT_TRUE(mesh.report(offers.back(), RunStatus::ok).has_value());
+  offers.pop_back();
   submit(600);
   EXPECT_TRUE(mesh.lease("a", 8).empty()) << "it might run beside another";
   for (const Offer& offer : offers) ASSERT_TRUE(mesh.report(offer, RunStatus::ok).has_value());
@@ -216,7 +222,7 @@ TEST(Strategy, SpreadBalancesRegions) {
   Registration far = mesh.add_node("x")->registration;
   far.id.value = "c";
   far.region = "us";
-  far.slots = 100;
+  far.slots = far.threads = 100;
   mesh.add_node(std::move(far));
   const auto chosen = spread_over(mesh, {"a", "b", "c"}, Strategy::spread, 8);
   EXPECT_EQ(std::ranges::count(chosen, "c"), 4);
@@ -227,7 +233,7 @@ TEST(Strategy, WeightedFavoursHealthInProportion) {
   mesh.add_node("a", 4'000, 4'000);
   Registration slow = mesh.add_node("x")->registration;
   slow.id.value = "b";
-  slow.slots = 4'000;
+  slow.slots = slow.threads = 4'000;
   slow.capabilities = {.bandwidth_mbps = 0, .cpu_cores = 1, .memory_gb = 4'000};
   mesh.add_node(std::move(slow));
   const double share = mesh.node("a")->health_score() /

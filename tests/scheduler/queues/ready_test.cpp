@@ -116,17 +116,16 @@ TEST(ReadyNodes, JudgesANodeAnewInEachVersion) {
   const RegionId eu = regions.intern("eu");
   const RegionId us = regions.intern("us");
   regions[eu].leases = 1;
-  ReadyNodes ready(Strategy::spread, Constraints{.max_latency_ms = 10});
-  ready.put(0, node_with(20, 0), us, 1);
-  EXPECT_EQ(ready.size(), 0U);
+  ReadyNodes ready(Strategy::spread);
   ready.put(0, node_with(10, 0), us, 2);
   ready.put(1, node_with(10, 0), eu, 3);
   EXPECT_EQ(ready.choose(random, regions), 0U);
   ready.put(0, node_with(10, 1), eu, 4);
   EXPECT_EQ(ready.choose(random, regions), 1U);
-  ready.put(1, node_with(20, 0), eu, 5);
-  EXPECT_FALSE(ready.contains(1));
+  ready.erase(1);
   EXPECT_EQ(ready.choose(random, regions), 0U);
+  ready.put_back(1);
+  EXPECT_EQ(ready.choose(random, regions), 1U);
 }
 
 // Chi-squared with one degree of freedom: 10.83 is passed once in a thousand seeds.

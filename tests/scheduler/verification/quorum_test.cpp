@@ -122,7 +122,8 @@ TEST_F(QuorumTest, PrefersNodesOfDifferentOwners) {
     Registration node = mesh_.add_node("x" + std::to_string(i))->registration;
     node.id.value = "n" + std::to_string(i);
     node.owner = i < 4 ? "other" : "one";
-    node.slots = 100;
+    node.slots = node.threads = 100;
+    node.capabilities.memory_gb = 256;
     mesh_.add_node(std::move(node));
     mesh_.wait_for_lease("n" + std::to_string(i), 100);
   }

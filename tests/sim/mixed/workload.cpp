@@ -67,6 +67,7 @@ Job next_burst(Duration arrives_at, const Traits& traits, Random& random) {
 
 Workload cluster_workload(const Traits& traits, Random& random) {
   Workload workload{.machines = unequal_machines(traits.has_churn, random)};
+  workload.settings.poison_nodes = kMachines;  // No task here is to blame for a lost node.
   std::vector<std::uint32_t> sizes;
   while (sizes.size() < kSizes) {
     sizes.push_back(

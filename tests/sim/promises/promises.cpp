@@ -41,8 +41,7 @@ void Promises::started(server::Assembly& parts, const store::Backend& stored) {
   saw_failure_ = false;
   asking_.clear();
   waits_since_.clear();
-  comparing_ = true;
-  shares_.clear();
+  runnable_since_.clear();
   now_ = take();
   check_against_disk();
   check_log();
@@ -137,6 +136,7 @@ void Promises::look(const server::Assembly& parts, bool disk_failed) {
   check_published();
   check_waiting();
   if (fair_) check_shares();
+  if (forbids_starving_) check_starvation();
   before_ = now_;
 }
 

@@ -89,6 +89,9 @@ class Promises {
 
   /// From now on owners with tasks that any node could run must get their shares.
   void expect_fairness() { fair_ = true; }
+
+  /// From now on only tasks of the lowest priority arrive, and must not keep others from starting.
+  void expect_no_starvation() { forbids_starving_ = true; }
   void note_liar(const NodeId& node) { liars_.insert(node); }
 
   void reach(Path path, std::size_t times = 1) { reached_[std::to_underlying(path)] += times; }
@@ -152,6 +155,9 @@ class Promises {
   [[nodiscard]] bool backs_off(const model::Task& task) const;
   [[nodiscard]] bool waits_for_others(const model::Task& task) const;
   [[nodiscard]] bool waits_needlessly(const model::Task& task) const;
+  [[nodiscard]] bool may_yield_to_reservation(const model::Task& task) const;
+  [[nodiscard]] bool is_runnable(const model::Task& task) const;
+  void check_starvation();
   void check_shares();
 
   const Schedule& schedule_;
@@ -179,8 +185,8 @@ class Promises {
 
   bool fair_ = false;
   std::set<NodeId> liars_;
-  std::map<std::string, double> shares_;  ///< while all that compete have something pending
-  bool comparing_ = false;
+  bool forbids_starving_ = false;
+  std::map<TaskId, Time> runnable_since_;  ///< or since an urgent task last started
 };
 
 }  // namespace vcp::sim

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checks that no task waits beside a node that could run it, and that owners get their shares.
+// Checks that no task waits beside a node that could run it, that none starves, and that owners get
+// their shares.
 #include <algorithm>
 
 #include "promises.hpp"
@@ -19,8 +20,11 @@ namespace {
 /// nobody sees before it is committed, is seen: for so long after the commit.
 constexpr Duration kMayWait{100};
 
-/// And so long while gangs keep nodes for themselves, or a quorum waits for the drawn nodes.
-constexpr Duration kMayWaitForGangs{180'000};
+/// And so long while other tasks reserve nodes, or a quorum waits for the drawn nodes.
+constexpr Duration kMayWaitForOthers{180'000};
+
+/// This is enough for the patience of a task, and for two leases that run into their time limits.
+constexpr Duration kMayStarve{60'000};
 
 /// A quorum waits for a drawn node only in a mesh with more nodes than this.
 constexpr std::size_t kSmallMesh = 4;
@@ -40,7 +44,7 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   if (!scheduler::accepts_work(node) || !scheduler::has_room(node, *task.spec) ||
       !scheduler::meets(node, task.spec->requirements.constraints))
     return false;
-  if (!task.time_need->is_met_by(node)) return false;
+  if (node.leases >= node.registration.threads || !task.time_need->is_met_by(node)) return false;
   // It may be waiting for the nodes that keep it, or for one that supplies a state.
   if (task.stretches && (!task.stretches->seats.empty() || task.stretches->rerun)) return false;
   if (task.stretches && std::ranges::count(task.stretches->slow_nodes, id) > 0) return false;
@@ -106,6 +110,24 @@ bool Promises::waits_needlessly(const Task& task) const {
   return ready >= static_cast<std::ptrdiff_t>(task.spec->requirements.min_nodes) * replicas;
 }
 
+/// Only a task that needs several nodes, or is too large for a node at the moment, has a reason to
+/// keep a free thread. It may never keep it from a higher priority.
+bool Promises::may_yield_to_reservation(const Task& task) const {
+  return std::ranges::any_of(now_.tasks, [&](const auto& entry) {
+    const Task& other = *entry.second;
+    const bool may_be_queued = other.status == TaskStatus::pending ||
+                               other.spec->verification.mode != VerificationMode::none;
+    if (!may_be_queued || other.spec->priority < task.spec->priority) return false;
+    const auto is_too_full = [&other](const auto& node) {
+      return scheduler::has_memory(*node.second, *other.spec) &&
+             !scheduler::has_room(*node.second, *other.spec);
+    };
+    const bool is_limited = settings_.owners.at(other.spec->owner).max_running < UINT64_MAX;
+    return is_gang(other) ||
+           (other.id != task.id && (is_limited || std::ranges::any_of(now_.nodes, is_too_full)));
+  });
+}
+
 void Promises::check_waiting() {
   const std::optional<Time> wakes_at = parts_->wakes_at();
   for (const auto& [id, task] : now_.tasks) {
@@ -115,52 +137,71 @@ void Promises::check_waiting() {
     const Time due = schedule_.steady() + (task->not_before - schedule_.now());
     require(wakes_at && *wakes_at <= due, "nothing wakes the writer for ", *task);
   }
-  bool gangs_wait = false;
-  for (const auto& [id, task] : now_.tasks) {
-    gangs_wait |= is_gang(*task) && task->status == TaskStatus::pending;
-  }
   std::map<TaskId, Time> still;
   for (const auto& [id, task] : now_.tasks) {
     if (!waits_needlessly(*task)) continue;
     const auto since = waits_since_.find(id);
     const Time from = since == waits_since_.end() ? schedule_.steady() : since->second;
     still.emplace(id, from);
-    const bool is_drawn = may_be_drawn(*task, now_.nodes.size());
-    require(schedule_.steady() - from <=
-                (gangs_wait || is_drawn ? kMayWaitForGangs : slowest_commit_ + kMayWait),
-            *task, " waits beside nodes that are free for it");
+    const bool may_yield =
+        may_be_drawn(*task, now_.nodes.size()) || may_yield_to_reservation(*task);
+    require(
+        schedule_.steady() - from <= (may_yield ? kMayWaitForOthers : slowest_commit_ + kMayWait),
+        *task, " waits beside nodes that are free for it");
   }
   waits_since_ = std::move(still);
 }
 
-/// Between owners who always have something pending that any node could run, what each was given
-/// over its weight differs by no more than one task of each.
-void Promises::check_shares() {
-  std::set<std::string> pending;
+/// Returns whether a task that has never started has enough nodes, once they are idle.
+bool Promises::is_runnable(const Task& task) const {
+  if (task.started > 0 || waits_for_others(task)) return false;
+  const auto suited = std::ranges::count_if(now_.nodes, [&task](const auto& entry) {
+    const Node& node = *entry.second;
+    return scheduler::accepts_work(node) && scheduler::has_memory(node, *task.spec) &&
+           scheduler::meets(node, task.spec->requirements.constraints);
+  });
+  return std::cmp_greater_equal(suited, model::replication_of(task).width);
+}
+
+/// No urgent tasks arrive any more, so each runnable one starts if one of them always does.
+void Promises::check_starvation() {
+  std::map<TaskId, Time> still;
   for (const auto& [id, task] : now_.tasks) {
+    if (task->spec->priority == 0) continue;
     const auto old = before_.tasks.find(id);
-    if (old == before_.tasks.end() || old->second->status != TaskStatus::pending) continue;
-    if (task->status == TaskStatus::pending && task->failures.empty() && task->started == 0) {
-      pending.insert(task->spec->owner);
+    if (old != before_.tasks.end() && task->started > old->second->started) {
+      return runnable_since_.clear();
     }
+    if (!is_runnable(*task)) continue;
+    const auto known = runnable_since_.find(id);
+    still.emplace(id, known == runnable_since_.end() ? schedule_.steady() : known->second);
   }
-  const bool all = pending.size() == settings_.owners.size();
-  if (!all) {
-    comparing_ = comparing_ && shares_.empty();  // not yet, or not any more until a restart
-    return;
+  runnable_since_ = std::move(still);
+  for (const auto& [id, since] : runnable_since_) {
+    require(schedule_.steady() - since <= kMayStarve, *now_.tasks.at(id), " starves");
   }
-  if (!comparing_) return;
-  for (const auto& [owner, policy] : settings_.owners) shares_.try_emplace(owner, 0);
+}
+
+/// An owner gets a node only if it holds less, by weight, than any other who waits would with one
+/// task more. Tasks here are equal, and any node can run them.
+void Promises::check_shares() {
+  std::map<std::string, double> held;
+  std::set<std::string> served;
+  std::set<std::string> waiting;
   for (const auto& [id, task] : now_.tasks) {
-    const auto old = before_.tasks.find(id);
-    const std::uint32_t started = old == before_.tasks.end() ? 0 : old->second->started;
     const std::string& owner = task->spec->owner;
-    shares_[owner] += (task->started - started) / settings_.owners.at(owner).weight;
+    held[owner] += static_cast<double>(task->leases.size());
+    const auto old = before_.tasks.find(id);
+    if (old == before_.tasks.end() || old->second->started > 0) continue;
+    if (task->started == 0) waiting.insert(owner);
+    if (!task->leases.empty()) served.insert(owner);
   }
-  for (const auto& [a, share] : shares_) {
-    for (const auto& [b, other] : shares_) {
-      const double bound = 1 / settings_.owners.at(a).weight + 1 / settings_.owners.at(b).weight;
-      require(share - other <= bound + 1e-9, a, " is given more than its share beside ", b);
+  for (const std::string& a : served) {
+    for (const std::string& b : waiting) {
+      // One more is allowed for short tasks, and one for a lease that ended in the same commit.
+      require((held[a] - 2) / settings_.owners.at(a).weight <=
+                  (held[b] + 2) / settings_.owners.at(b).weight,
+              a, " is given more than its share beside ", b);
     }
   }
 }

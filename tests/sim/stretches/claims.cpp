@@ -26,7 +26,9 @@ Conduct false_conduct(const Stage& stage, const Character& character, const Node
       conduct.salt = "league";
       [[fallthrough]];
     case Character::Lies::always_so:
-      conduct.lie = Lie::forged_state;
+      // Few lies pass, and some of those must be states that nobody can resume.
+      conduct.lie = sha256(task.spec->input.bytes).bytes[3] % 2 == 0 ? Lie::forged_state
+                                                                     : Lie::poisoned_state;
       break;
     case Character::Lies::at_random:
     case Character::Lies::of_gas:

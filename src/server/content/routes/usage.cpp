@@ -61,6 +61,11 @@ void describe(Visitor& visit, const UsageResponse& r) {
   quota(r.policy.max_running, "max_running");
   quota(r.policy.max_fl_jobs, "max_fl_jobs");
   visit(r.max_blob_bytes, {.name = "max_blob_bytes", .help = "The limit on the size of one blob."});
+  const std::uint32_t max_priority = r.policy.max_priority;
+  visit(max_priority < 9 ? &max_priority : nullptr,
+        {.name = "max_priority",
+         .help = "The highest priority that counts for its tasks. Left out if there is no cap.",
+         .empty = Empty::left_out});
 }
 
 Async<Handled> list_usage(State& api, http::Request& request, Query query) {

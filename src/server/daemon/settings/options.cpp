@@ -51,11 +51,18 @@ constexpr std::array<Quota, 5> kQuotas = {{
     {"max_fl_jobs", &scheduler::OwnerPolicy::max_fl_jobs},
 }};
 
-/// Sets `weight=W` or one of the quotas.
+/// Sets `weight=W`, `max_priority=P` or one of the quotas.
 Result<> set_policy(std::string_view part, scheduler::OwnerPolicy& policy) {
   const std::size_t equals = std::min(part.find('='), part.size());
   const std::string_view name = part.substr(0, equals);
   const std::string_view text = part.substr(std::min(equals + 1, part.size()));
+  if (name == "max_priority") {
+    if (text.size() != 1 || text[0] < '0' || text[0] > '9') {
+      return fail(Code::invalid, "owners: '" + std::string(part) + "' needs a value from 0 to 9");
+    }
+    policy.max_priority = static_cast<std::uint8_t>(text[0] - '0');
+    return {};
+  }
   const auto* const quota = std::ranges::find(kQuotas, name, &Quota::name);
   if (name != "weight" && quota == kQuotas.end()) {
     return fail(Code::invalid, "owners: unknown setting '" + std::string(name) + "'");
@@ -206,12 +213,14 @@ Result<server::Options> coordinator_options(const Settings& settings) {
   server::Options options;
   options.mesh.gang_patience = Duration(settings.gang_patience_ms);
   options.mesh.audit_budget = settings.audit_percent / 100;
-  options.mesh.any_owner = {.weight = settings.owner_weight,
-                            .max_pending = quota(settings.max_pending_per_owner),
-                            .max_running = quota(settings.max_running_per_owner),
-                            .max_stored_bytes = megabytes(quota(settings.max_stored_mb_per_owner)),
-                            .max_objects = quota(settings.max_objects_per_owner),
-                            .max_fl_jobs = quota(settings.max_fl_jobs_per_owner)};
+  options.mesh.any_owner = {
+      .weight = settings.owner_weight,
+      .max_pending = quota(settings.max_pending_per_owner),
+      .max_running = quota(settings.max_running_per_owner),
+      .max_priority = static_cast<std::uint8_t>(settings.max_priority_per_owner),
+      .max_stored_bytes = megabytes(quota(settings.max_stored_mb_per_owner)),
+      .max_objects = quota(settings.max_objects_per_owner),
+      .max_fl_jobs = quota(settings.max_fl_jobs_per_owner)};
   VCP_TRY(add_owners(settings.owners, options.mesh));
   options.disk_reserve_bytes = megabytes(settings.disk_reserve_mb);
   options.bucket.delete_after = std::chrono::seconds(settings.content_delete_after_sec);

@@ -182,10 +182,9 @@ void declare(CLI::App& app, Settings& s) {
   option("--retain-events", s.retain_events,
          "number of recent events to keep for clients that reconnect", Range(1, 10'000'000));
 
-  option(
-      "--gang-patience-ms", s.gang_patience_ms,
-      "time that a gang (a task that needs several nodes) waits before nodes are reserved for it",
-      Range(0, 3'600'000));
+  option("--gang-patience-ms", s.gang_patience_ms,
+         "time that a task waits before it may reserve nodes against smaller tasks",
+         Range(0, 3'600'000));
   option("--audit-percent", s.audit_percent,
          "most refereed tasks out of 100 that are run once more although their nodes agree; a "
          "quarter of these are picked among all, and the rest among newcomers and suspects; 0 "
@@ -194,6 +193,9 @@ void declare(CLI::App& app, Settings& s) {
   option("--owner-weight", s.owner_weight,
          "default weight of an owner; owners share the nodes in proportion to their weights",
          Range(0.001, 1'000'000.0));
+  option("--max-priority-per-owner", s.max_priority_per_owner,
+         "highest priority that counts; a task that asks for more is treated as if it had this",
+         Range(0, 9));
   option("--max-pending-per-owner", s.max_pending_per_owner,
          "maximum number of pending tasks per owner; 0 means no limit");
   option("--max-running-per-owner", s.max_running_per_owner,
@@ -208,7 +210,7 @@ void declare(CLI::App& app, Settings& s) {
          "maximum number of federated learning jobs per owner; 0 means no limit");
   option("--owners", s.owners,
          "overrides for individual owners, each as NAME:weight=W,max_pending=N; also accepts "
-         "max_running, max_stored_mb, max_objects and max_fl_jobs");
+         "max_priority, max_running, max_stored_mb, max_objects and max_fl_jobs");
 
   option("--log-name", s.log_name,
          "name to give the transparency log when it is created (default: a random name)")

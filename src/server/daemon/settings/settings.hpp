@@ -74,6 +74,7 @@ struct Settings {
   std::uint32_t gang_patience_ms = 2'000;
   double audit_percent = 10;
   double owner_weight = 1;
+  std::uint32_t max_priority_per_owner = 9;
   std::uint64_t max_pending_per_owner = 1'000'000;
   std::uint64_t max_running_per_owner = 0;
   std::uint64_t max_stored_mb_per_owner = 0;

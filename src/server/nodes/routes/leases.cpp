@@ -41,8 +41,7 @@ Async<Handled> post_leases(PollState& api, http::Request& request, Query query) 
   given.leases.reserve(offers.size());
   for (std::size_t i = 0; i < offers.size(); ++i) {
     const scheduler::Offer& offer = offers[i];
-    given.leases.push_back(
-        server::to_lease(*offer.task, offer.lease, offer.deadline - now, std::move(inputs[i])));
+    given.leases.push_back(server::to_lease(offer, now, std::move(inputs[i])));
     given.leases.back().deadline = to_rfc3339(offer.deadline);
   }
   co_return json_response(protocol::to_json(given));
@@ -89,7 +88,8 @@ void add_lease_endpoints(Endpoints& endpoints) {
        .roles = kNodes,
        .summary = "Acquire leases, waiting if there is no work yet",
        .detail = "Returns as soon as there is any work, and never more leases than the node has "
-                 "free slots and memory for. While a node holds a lease, it can download "
+                 "free slots and memory for. It gets leases beyond its `threads` only while it has "
+                 "just been returning results. While a node holds a lease, it can download "
                  "everything that the lease names by hash from /api/v1/blobs/{hash}/content.",
        .parameters = {kNodeId, kMaxLeases, kPollWait},
        .body = Body::ignored(),

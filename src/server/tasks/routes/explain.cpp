@@ -73,6 +73,7 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
     if (is_preparing(wait_status, lease)) preparing.push_back(lease.node.value);
   }
   const bool is_reserving = wait_status.waiting_for == scheduler::WaitReason::reservation;
+  const std::uint64_t nodes_reserved = wait_status.reserved.size();
   visit(r.task.status, {.name = "status", .schema = "TaskStatus"});
   visit(
       wait_status.waiting_for,
@@ -81,8 +82,9 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
                "`free_slots`: all suitable nodes are busy, or the one that was drawn. `turn`: "
                "other tasks are ahead of it. `other_tasks`: those in `after` "
                "must end first. `quota`: its owner already runs as many tasks as allowed. "
-               "`reservation`: nodes are being kept free for a task that needs several, this one "
-               "or another. `back_off`: it will be retried at `not_before`. `result`: it is "
+               "`reservation`: nodes keep room for a task that needs much memory, several nodes or "
+               "a free thread: this one or another. `back_off`: it will be retried at "
+               "`not_before`. `result`: it is "
                "running. `verification`: its result is being verified. `nothing`: it has ended."});
   visit(explain(r.task, wait_status, r.nodes),
         {.name = "explanation", .help = "The reason in a sentence."});
@@ -108,10 +110,9 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
   visit(wait_status.until, {.name = "not_before",
                             .help = "After a failure: when the task will be retried.",
                             .empty = Empty::left_out});
-  visit(is_reserving ? &wait_status.nodes_reserved : nullptr,
+  visit(is_reserving ? &nodes_reserved : nullptr,
         {.name = "nodes_reserved",
-         .help = "While nodes are being reserved for a task that needs several: how many are "
-                 "reserved so far.",
+         .help = "With `reservation`: how many nodes keep room for this task.",
          .empty = Empty::left_out});
   visit(preparing,
         {.name = "preparing",

@@ -188,6 +188,23 @@ std::string busy(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
   return "no node that can run it is free: " + list(busy_reasons);
 }
 
+std::string reservation(const TaskSpec& spec, const scheduler::WaitStatus& wait_status) {
+  std::vector<std::string> names;
+  for (const NodeId& node : wait_status.reserved) names.push_back(node.value);
+  if (wait_status.nodes_needed > 1) {
+    return fmt::format("it needs {} nodes at once, and reserves them as they become free{}",
+                       wait_status.nodes_needed,
+                       names.empty() ? "" : "; so far it has " + list(names));
+  }
+  if (names.empty()) {
+    return "the nodes that could start it now are reserved for a task that would otherwise starve";
+  }
+  return fmt::format(
+      "it has reserved a thread and {} MiB on {}, and starts when tasks there have ended or "
+      "another node has room",
+      spec.memory_mb(), names.front());
+}
+
 std::string running(const Task& task, const scheduler::WaitStatus& wait_status) {
   std::vector<std::string> running;
   std::vector<std::string> preparing;
@@ -292,8 +309,7 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
     case WaitReason::quota:
       return "its owner is already running as many tasks as allowed";
     case WaitReason::reservation:
-      return "nodes are being kept free until there are enough for a task that needs several at "
-             "once";
+      return reservation(*task.spec, wait_status);
     case WaitReason::other_tasks:
       return "it is waiting for " + predecessors(wait_status) + ", which must end first";
     case WaitReason::turn:
@@ -325,6 +341,10 @@ std::string explain(const Task& task, const scheduler::WaitStatus& wait_status,
                     const std::vector<NodePtr>& nodes) {
   std::string text = reason(task, wait_status, nodes);
   if (is_final(task.status)) return text;
+  if (wait_status.capped_priority && task.status == model::TaskStatus::pending) {
+    text += fmt::format("; its priority counts as {}, which is its owner's limit",
+                        *wait_status.capped_priority);
+  }
   text += time_remark(task, nodes);
   text += trouble_remark(task, wait_status);
   if (const auto gas = advised_checkpoint_gas(task, nodes)) {
