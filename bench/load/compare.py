@@ -107,7 +107,7 @@ class Bench:
         if self.options.wrk:
             return self.wrk(url, connections)
         return self.programs.load(url, "health", "--seconds", self.options.seconds,
-                                  "--connections", connections, timeout=None)[0]["rate"]
+                                  "--connections", connections, timeout=600)[0]["rate"]
 
     @contextlib.contextmanager
     def vcpd(self, *args):
@@ -154,7 +154,7 @@ def submit(connections):
     def measure(bench):
         with bench.vcpd() as daemon:
             return daemon.load("submit", "--seconds", bench.options.seconds,
-                               "--connections", connections, timeout=None)[0]["rate"]
+                               "--connections", connections, timeout=600)[0]["rate"]
     return measure
 
 

@@ -7,6 +7,7 @@
 
 One client submits tasks one by one: first alone, and then while another asks for the metrics, the
 counts or the list of stuck tasks over and over. Any delay of the writer shows in its latencies.
+Meanwhile a node takes one task after another, and returns its result.
 """
 
 import argparse
@@ -48,10 +49,20 @@ def submit_until(daemon: Daemon, module: str, end: float) -> list[float]:
     return sorted(latencies)
 
 
-def measure(daemon: Daemon, module: str, path: str | None, seconds: float) -> None:
+def work_until(node: FakeNode, end: float) -> int:
+    """Returns how many tasks the node has run."""
+    done = 0
+    while time.monotonic() < end:
+        status(node.result(node.lease_one()), 200)
+        done += 1
+    return done
+
+
+def measure(daemon: Daemon, module: str, node: FakeNode, path: str | None, seconds: float) -> None:
     end = time.monotonic() + seconds
     slowest = 0.0
-    with ThreadPoolExecutor(1) as pool:
+    with ThreadPoolExecutor(2) as pool:
+        working = pool.submit(work_until, node, end)
         submitting = pool.submit(submit_until, daemon, module, end)
         while path and (start := time.monotonic()) < end:
             status(daemon.admin.get(path, timeout=600), 200, 503)
@@ -59,7 +70,7 @@ def measure(daemon: Daemon, module: str, path: str | None, seconds: float) -> No
             time.sleep(0.1)
         took = submitting.result()
     print(f"{path or 'alone':34}{statistics.median(took):10.1f}{took[len(took) * 99 // 100]:10.1f}"
-          f"{took[-1]:10.1f}{slowest:17.2f}", flush=True)
+          f"{took[-1]:10.1f}{slowest:17.2f}{working.result() / seconds:12.0f}", flush=True)
 
 
 def main() -> None:
@@ -67,7 +78,7 @@ def main() -> None:
     parser.add_argument("--bin-dir", default="build/release/bin")
     parser.add_argument("--tasks", type=int, default=1_000_000)
     parser.add_argument("--different", action="store_true", help="no two have equal requirements")
-    parser.add_argument("--nodes", type=int, default=10, help="none of them asks for work")
+    parser.add_argument("--nodes", type=int, default=10, help="one of them asks for work")
     parser.add_argument("--seconds", type=float, default=60, help="for each row")
     parser.add_argument("--directory", help="where the data directory is made, on a real disk")
     arguments = parser.parse_args()
@@ -77,15 +88,15 @@ def main() -> None:
             daemon = Daemon(programs, pathlib.Path(directory), args=SETTINGS).start()
             module = tasks.upload(daemon.admin, modules.echo())
             stuck = tasks.park(daemon.admin, module)["task_id"]
-            for number in range(max(1, arguments.nodes)):
-                FakeNode(daemon, f"idle-{number}")
+            nodes = [FakeNode(daemon, f"node-{number}") for number in range(max(1, arguments.nodes))]
             fill(daemon, module, arguments.tasks, arguments.different)
-            print(f"{'submissions beside':34} median ms    p99 ms    max ms   slowest read s")
+            print(f"{'submissions beside':34} median ms    p99 ms    max ms   slowest read s"
+                  "   results/s")
             for path in (None, "/metrics", "tasks/waiting", STUCK):
-                measure(daemon, module, path, arguments.seconds)
+                measure(daemon, module, nodes[0], path, arguments.seconds)
             groups = eventually(lambda: daemon.admin.get("tasks/waiting").json().get("reasons"),
                                 "a complete count", timeout=600)
-            assert groups[0]["tasks"] == 1 and groups[1]["tasks"] >= arguments.tasks, groups
+            assert groups[0]["tasks"] == 1 and groups[1]["tasks"] >= arguments.tasks // 2, groups
             assert [task["task_id"] for task in daemon.admin.items(STUCK)] == [stuck]
         finally:
             programs.end_all()

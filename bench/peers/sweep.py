@@ -5,10 +5,14 @@
     bench/peers/sweep.py --tasks 50000 --only plain
     pip install --requirement bench/peers/sweep.txt
     bench/peers/sweep.py --tasks 5000 --only out hyperqueue
+    bench/peers/sweep.py --tasks 520 --long 500 --only out alone hyperqueue
 
 `plain` prints the outputs, and `out` writes them to a folder with --out. HyperQueue runs the
 native program and writes each output to a file, which it does not sync. Each round starts a new
 cluster with two workers and warms it up first.
+
+With --long, the last tasks take about 50 ms, and each worker is a node of its own.
+`alone` does their work with one `vcp run` for each worker, and so shows what the sandbox takes.
 """
 
 import argparse
@@ -16,6 +20,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import isolation
@@ -29,8 +34,9 @@ from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
 WORKERS = 2
 SLOTS = 1024  # a node's default
 WARM_UP_TASKS = 20
+LONG_STEPS = 40_000_000
 STACK = "-Wl,-z,stack-size=8388608,--stack-first"  # as vcp-build and wasi-cc lay out programs
-JOBS = ["plain", "out", "hyperqueue"]
+JOBS = ["plain", "out", "alone", "hyperqueue"]
 
 Seconds = dict[str, float]  # the wall time, and the processor time of each program
 
@@ -46,16 +52,27 @@ def check(outputs: Iterable[str], tasks: int) -> None:
         sys.exit("the sweep returned wrong results")
 
 
+def further_arguments(options: argparse.Namespace) -> list[str]:
+    return [str(options.tasks - options.long), str(LONG_STEPS)] if options.long else []
+
+
 def sweep_on_mesh(work: Path, options: argparse.Namespace) -> Seconds:
     program = compile_square(work / "square.wasm", "--target=wasm32-wasi", STACK)
     programs = Programs(options.bin_dir)
     daemon = Daemon(programs, work / "vcpd").start()
-    node = NodeAgent(programs, work / "node", daemon, threads=WORKERS, slots=SLOTS).start()
+    count = WORKERS if options.long else 1
+    nodes = [
+        NodeAgent(
+            programs, work / name, daemon, node_id=name, threads=WORKERS // count, slots=SLOTS
+        ).start()
+        for name in (f"node-{number}" for number in range(count))
+    ]
     login = ["--server", daemon.url, "--token-file", daemon.token_file()]
 
     def submit(tasks: int, *flags: str | Path) -> str:
-        sweep = [program, "--argv", "{index}", "--count", tasks, *flags]
-        done = programs.run("vcp", *login, "sets", "submit", *sweep, timeout=None)
+        argv = [f"--argv={each}" for each in ["{index}", *further_arguments(options)]]
+        sweep = [program, *argv, "--count", tasks, *flags]
+        done = programs.run("vcp", *login, "sets", "submit", *sweep, timeout=isolation.LIMIT_SECONDS)
         if done.returncode != 0:
             sys.exit(done.stderr.decode())
         return str(done.stdout.decode())
@@ -64,7 +81,7 @@ def sweep_on_mesh(work: Path, options: argparse.Namespace) -> Seconds:
         return {
             "wall": time.perf_counter(),
             "coordinator": daemon.cpu_seconds(),
-            "node": node.cpu_seconds(),
+            "node": sum(node.cpu_seconds() for node in nodes),
             "vcp": children_seconds(),
         }
 
@@ -81,18 +98,36 @@ def sweep_on_mesh(work: Path, options: argparse.Namespace) -> Seconds:
     return used
 
 
+def run_alone(work: Path, options: argparse.Namespace) -> Seconds:
+    program = compile_square(work / "square.wasm", "--target=wasm32-wasi", STACK)
+    programs = Programs(options.bin_dir)
+
+    def run(steps: int) -> None:
+        programs.run("vcp", "run", program, 0, 0, steps, timeout=isolation.LIMIT_SECONDS).check_returncode()
+
+    run(0)
+    start = time.perf_counter()
+    with ThreadPoolExecutor(WORKERS) as pool:
+        list(pool.map(run, [options.long * LONG_STEPS // WORKERS] * WORKERS))
+    return {"wall": time.perf_counter() - start}
+
+
 def sweep_on_hyperqueue(work: Path, options: argparse.Namespace) -> Seconds:
     from hyperqueue import Job
     from hyperqueue.cluster import LocalCluster, WorkerConfig
 
     program = compile_square(work / "square")
-    with LocalCluster(worker_config=WorkerConfig(cores=WORKERS)) as cluster:
+    count = WORKERS if options.long else 1
+    with LocalCluster() as cluster:
+        for _ in range(count):
+            cluster.start_worker(WorkerConfig(cores=WORKERS // count))
         client = cluster.client()
 
         def submit(tasks: int, out: Path) -> None:
             job = Job(default_workdir=work)
             for number in map(str, range(tasks)):
-                job.program([str(program), number], stdout=str(out / number), stderr=None)
+                command = [str(program), number, *further_arguments(options)]
+                job.program(command, stdout=str(out / number), stderr=None)
             client.wait_for_jobs([client.submit(job)])
 
         submit(WARM_UP_TASKS, work / "warm-up")
@@ -120,18 +155,20 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--bin-dir", type=Path, default=ROOT / "build/release/bin")
     parser.add_argument("--tasks", type=int, default=5000)
+    parser.add_argument("--long", type=int, default=0, help="how many of the tasks are long")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", nargs="+", choices=JOBS, default=["plain", "out"])
     parser.add_argument("--inside", choices=JOBS, help=argparse.SUPPRESS)
     options = parser.parse_args()
     if options.inside:
-        sweep = sweep_on_hyperqueue if options.inside == "hyperqueue" else sweep_on_mesh
-        isolation.report(sweep(Path.home(), options))
+        peers = {"hyperqueue": sweep_on_hyperqueue, "alone": run_alone}
+        isolation.report(peers.get(options.inside, sweep_on_mesh)(Path.home(), options))
         return
     times = {job: measure(job, options) for job in options.only}
-    if theirs := times.pop("hyperqueue", None):
-        for job, ours in times.items():
-            print(f"ratio of {job} to HyperQueue: {ours / theirs:.2f} in wall time")
+    others = {"HyperQueue": times.pop("hyperqueue", 0), "its tasks alone": times.pop("alone", 0)}
+    for other, theirs in others.items():
+        for job, ours in times.items() if theirs else []:
+            print(f"ratio of {job} to {other}: {ours / theirs:.2f} in wall time")
 
 
 if __name__ == "__main__":

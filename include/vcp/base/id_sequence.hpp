@@ -60,6 +60,14 @@ class IdSequence {
     return before;
   }
 
+  /// Calls `visit(id)` in increasing order until it returns false.
+  template <class Visit>
+  void ascend(Visit visit) const {
+    for (const Block& block : blocks_) {
+      if (!std::ranges::all_of(block, visit)) return;
+    }
+  }
+
   /// Calls `visit(id)` in decreasing order until it returns false. If `before` is not null, starts
   /// below `*before`.
   template <class Visit>

@@ -114,7 +114,7 @@ std::vector<Epoch> Prefetch::to_recall(Handle node) const {
   const Time latest = parts_.clock.now() - horizon_of(node);
   for (const Epoch epoch : parts_.leases.held_by(node)) {
     const LiveLease& lease = parts_.leases.at(epoch);
-    if (lease.stage == LeaseStage::queued && lease.since <= latest &&
+    if (lease.stage != LeaseStage::unreported && lease.since <= latest &&
         parts_.leases.can_take_back(epoch) && is_worth_recalling(lease)) {
       epochs.push_back(epoch);
     }
@@ -126,8 +126,11 @@ std::vector<Epoch> Prefetch::to_recall(Handle node) const {
 /// node may have its state.
 bool Prefetch::is_worth_recalling(const LiveLease& lease) const {
   const TaskEntry& entry = lease.task;
-  if (parts_.draws.governs(entry) || verified_state_file(*entry.record)) return false;
   const TaskClass& task_class = entry.ticket.task_class();
+  // After a restart, a class without queued tasks does not know its pool.
+  const bool may_be_drawn =
+      task_class.is_indexed ? parts_.draws.governs(entry) : task_class.quorums != nullptr;
+  if (may_be_drawn || verified_state_file(*entry.record)) return false;
   const bool may_have_idle_node =
       !task_class.is_indexed || task_class.openings.largest_room(Start::at_once) >= lease.memory_mb;
   return may_have_idle_node || parts_.queues.has_rivals(entry.ticket.share);

@@ -32,7 +32,7 @@ bool Reservations::protect(const TaskEntry& starting, Handle node) {
     for (std::size_t i = 0; i < kMaxLooks && turn != turns.end(); ++i, ++turn) {
       if (turn->is_passed_over != is_passed_over || turn->inverse_priority > inverse_priority)
         break;
-      if (is_overtaken(*turn->lane, starting) && reserve(parts_.tasks.at(turn->first), node)) {
+      if (is_overtaken(*turn->lane, starting) && reserve_for(*turn->lane, starting, node)) {
         return true;
       }
     }
@@ -79,6 +79,23 @@ bool Reservations::is_busy_elsewhere(const Lane& lane) const {
 }
 
 // --- Reserving
+
+/// Within a priority, only a lane's oldest task reserves, or its owner would get more than its
+/// share. Against a lower priority the next ones do too, so that they need not free one node at a
+/// time.
+bool Reservations::reserve_for(const Lane& lane, const TaskEntry& starting, Handle node) {
+  const bool outranks = lane.share().inverse_priority < starting.ticket.share.inverse_priority;
+  std::uint64_t tries = outranks && lane.oldest().width == 1 ? kMaxReservationsPerOwner : 1;
+  bool has_reserved = false;
+  for (const auto& [first, queue] : lane.by_age) {
+    queue->tasks.ascend([&](const TaskId& id) {
+      has_reserved = reserve(parts_.tasks.at(id), node);
+      return !has_reserved && --tries > 0;
+    });
+    if (has_reserved || tries == 0) break;
+  }
+  return has_reserved;
+}
 
 bool Reservations::reserve(TaskEntry& entry, Handle node) {
   if (!is_out_of_patience(entry)) return false;

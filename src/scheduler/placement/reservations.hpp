@@ -80,6 +80,7 @@ class Reservations {
  private:
   [[nodiscard]] bool is_overtaken(const Lane& lane, const TaskEntry& starting) const;
   [[nodiscard]] bool is_busy_elsewhere(const Lane& lane) const;
+  [[nodiscard]] bool reserve_for(const Lane& lane, const TaskEntry& starting, Handle node);
   [[nodiscard]] bool reserve(TaskEntry& entry, Handle node);
   [[nodiscard]] bool may_open(const TaskEntry& entry) const;
   [[nodiscard]] bool has_enough_nodes(const TaskEntry& entry) const;

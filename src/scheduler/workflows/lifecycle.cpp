@@ -267,7 +267,7 @@ void Lifecycle::take_back_prefetched(Epoch epoch, std::string why) {
                          std::move(why));
   parts_.leases.end(epoch);
   parts_.prefetch.note_return(node);
-  if (parts_.draws.governs(entry)) parts_.draws.keep(entry, node);
+  if (entry.ticket.task_class().quorums) parts_.draws.keep(entry, node);
   const Task& task = *entry.record;
   parts_.tasks.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
   parts_.backlog.requeue(entry);  // Another replica keeps its place in a line.

@@ -40,6 +40,17 @@ TEST(IdSequence, HoldsEachIdOnce) {
   EXPECT_THAT(all(ids), testing::ElementsAre(3, 2, 1));
 }
 
+TEST(IdSequence, AscendsAcrossBlocksUntilItIsStopped) {
+  Sequence ids;
+  for (std::uint64_t id = 1'000; id > 0; --id) ids.insert(id);
+  std::uint64_t last = 0;
+  ids.ascend([&last](std::uint64_t id) {
+    EXPECT_EQ(id, ++last);
+    return id < 600;
+  });
+  EXPECT_EQ(last, 600);
+}
+
 TEST(IdSequence, ErasesWhatIsThereAlone) {
   Sequence ids;
   ids.erase(1);

@@ -112,6 +112,23 @@ TEST_F(LargeTaskOfALimitedOwner, KeepsItsRoomWhileItsOwnSmallTasksFillTheQuota) 
   EXPECT_EQ(mesh_.lease("a").at(0).task->id, large_->id);
 }
 
+TEST(Reservation, IsMadeForSeveralTasksAtOnceOnlyAgainstALowerPriority) {
+  for (const std::uint8_t priority : {std::uint8_t{5}, std::uint8_t{9}}) {
+    Mesh mesh;
+    for (const char* const id : {"a", "b", "c"}) {
+      mesh.add_node(id, 4, 1);
+      mesh.submit(sized(500));
+      ASSERT_EQ(mesh.lease(id).size(), 1U);
+    }
+    for (int i = 0; i < 3; ++i) mesh.submit(sized(900, priority));
+    for (int i = 0; i < 3; ++i) mesh.submit(sized(300));
+    mesh.pass(Settings().gang_patience);
+    std::size_t overtaking = 0;
+    for (const char* const id : {"a", "b", "c"}) overtaking += mesh.lease(id).size();
+    EXPECT_EQ(overtaking, priority == 9 ? 0U : 2U);
+  }
+}
+
 TEST(Reservation, IsNotMadeForAGangThatNeedsANodeWhichNeverAsks) {
   Mesh mesh;
   mesh.add_node("a");

@@ -53,11 +53,13 @@ void Promises::check_nodes() {
 void Promises::check_quotas() {
   running_.clear();
   // The coordinator confirms a quorum that no node can, without waiting for a place in the quota.
+  // It also assembles a gang then whose quorums have done without their confirmation.
   std::map<std::string, std::uint64_t> stepped_in;
   for (const auto& [id, task] : now_.tasks) {
     if (task->status != TaskStatus::pending) ++running_[task->spec->owner];
     if (task->status == TaskStatus::verifying &&
-        (task->checks.is_referee_called() || task->stretches)) {
+        (task->checks.is_referee_called() || task->stretches ||
+         (is_gang(*task) && replication_of(*task).votes()))) {
       ++stepped_in[task->spec->owner];
     }
   }
