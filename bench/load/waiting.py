@@ -88,7 +88,8 @@ def main() -> None:
             daemon = Daemon(programs, pathlib.Path(directory), args=SETTINGS).start()
             module = tasks.upload(daemon.admin, modules.echo())
             stuck = tasks.park(daemon.admin, module)["task_id"]
-            nodes = [FakeNode(daemon, f"node-{number}") for number in range(max(1, arguments.nodes))]
+            count = max(1, arguments.nodes)
+            nodes = [FakeNode(daemon, f"node-{number}") for number in range(count)]
             fill(daemon, module, arguments.tasks, arguments.different)
             print(f"{'submissions beside':34} median ms    p99 ms    max ms   slowest read s"
                   "   results/s")

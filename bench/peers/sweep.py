@@ -72,7 +72,8 @@ def sweep_on_mesh(work: Path, options: argparse.Namespace) -> Seconds:
     def submit(tasks: int, *flags: str | Path) -> str:
         argv = [f"--argv={each}" for each in ["{index}", *further_arguments(options)]]
         sweep = [program, *argv, "--count", tasks, *flags]
-        done = programs.run("vcp", *login, "sets", "submit", *sweep, timeout=isolation.LIMIT_SECONDS)
+        command = [*login, "sets", "submit", *sweep]
+        done = programs.run("vcp", *command, timeout=isolation.LIMIT_SECONDS)
         if done.returncode != 0:
             sys.exit(done.stderr.decode())
         return str(done.stdout.decode())
@@ -103,7 +104,8 @@ def run_alone(work: Path, options: argparse.Namespace) -> Seconds:
     programs = Programs(options.bin_dir)
 
     def run(steps: int) -> None:
-        programs.run("vcp", "run", program, 0, 0, steps, timeout=isolation.LIMIT_SECONDS).check_returncode()
+        done = programs.run("vcp", "run", program, 0, 0, steps, timeout=isolation.LIMIT_SECONDS)
+        done.check_returncode()
 
     run(0)
     start = time.perf_counter()

@@ -27,8 +27,7 @@ Counts::Contribution Counts::of(const Node& node) {
       .health_micros = static_cast<std::uint64_t>(std::llround(node.health_score() * 1e6)),
       .error_nanos = static_cast<std::uint64_t>(std::llround(error_rate(track_record(node)) * 1e9)),
       .on_probation = node.is_on_probation(),
-      .is_paused =
-          node.status() == NodeStatus::online && node.telemetry && !node.telemetry->paused.empty()};
+      .is_paused = node.status() == NodeStatus::online && is_paused(node)};
 }
 
 void Counts::add(const Contribution& node) {

@@ -21,6 +21,11 @@ struct ConstraintCheck {
 /// Returns whether the node's current state allows it to receive new work.
 [[nodiscard]] bool accepts_work(const Node& node);
 
+/// Returns whether the node's last heartbeat said that it asks for no work at present.
+[[nodiscard]] inline bool is_paused(const Node& node) {
+  return node.telemetry && !node.telemetry->paused.empty();
+}
+
 /// A task goes only to other nodes once this many transient ones could not finish it. A single
 /// transient node gets the same number of tries.
 inline constexpr std::uint8_t kMaxTransientLosses = 3;

@@ -32,8 +32,8 @@ struct Counts {
   std::uint64_t verifying = 0;
   std::array<std::uint64_t, 4> nodes{};  ///< Indexed by NodeStatus.
   std::uint64_t cores = 0;               ///< CPU cores of all nodes that are not offline.
-  std::uint64_t threads = 0;             ///< Of the same nodes.
-  std::uint64_t memory_mb = 0;           ///< Of the same nodes.
+  std::uint64_t threads = 0;             ///< The threads of the same nodes.
+  std::uint64_t memory_mb = 0;           ///< The memory of the same nodes.
   std::uint64_t health_micros = 0;       ///< Sum of all nodes' health scores, in millionths.
   std::uint64_t error_nanos = 0;         ///< Sum of all nodes' error rates, in billionths.
   std::uint64_t on_probation = 0;        ///< Nodes on probation.

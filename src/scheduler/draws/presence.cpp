@@ -42,7 +42,7 @@ bool Presence::is_present(Handle node) const {
   if (!accepts_work(record)) return false;
   if (by_node_[node].is_suspended) return false;
   if (polls_.wants_lease(node)) return true;
-  if (record.telemetry && !record.telemetry->paused.empty()) return false;
+  if (is_paused(record)) return false;
   return record.leases > 0 || by_node_[node].was_active || by_node_[node].until > clock_.now();
 }
 

@@ -54,7 +54,7 @@ class Matches {
  private:
   struct NodeMatches {
     std::vector<Match> matches;
-    std::uint64_t version = 0;  ///< Of the node, when they were last judged.
+    std::uint64_t version = 0;  ///< The node's version when they were last judged.
   };
 
   /// The nodes with one label or region, and the classes that are anchored there.

@@ -161,7 +161,7 @@ bool Reservations::is_worth_waiting_for(Handle node, const TaskEntry& entry) con
       entry.queue->excludes(record)) {
     return false;
   }
-  if (record.telemetry && !record.telemetry->paused.empty()) return false;
+  if (is_paused(record)) return false;
   if (record.leases == 0) {
     return parts_.polls.is_polling(node) || parts_.polls.was_active_lately(node);
   }

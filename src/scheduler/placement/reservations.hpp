@@ -58,6 +58,9 @@ class Reservations {
     return parts_.clock.now() - entry.not_before >= parts_.settings.gang_patience;
   }
 
+  /// Returns whether enough of a queued task's nodes work or ask for work.
+  [[nodiscard]] bool has_enough_nodes(const TaskEntry& entry) const;
+
   /// Returns the first reservation that sorts after `precedence`, or the very first, or null.
   [[nodiscard]] const Reservation* first_after(std::optional<Precedence> precedence) const;
 
@@ -83,7 +86,6 @@ class Reservations {
   [[nodiscard]] bool reserve_for(const Lane& lane, const TaskEntry& starting, Handle node);
   [[nodiscard]] bool reserve(TaskEntry& entry, Handle node);
   [[nodiscard]] bool may_open(const TaskEntry& entry) const;
-  [[nodiscard]] bool has_enough_nodes(const TaskEntry& entry) const;
   [[nodiscard]] bool is_worth_waiting_for(Handle node, const TaskEntry& entry) const;
   [[nodiscard]] bool give_up_one_for(Reservation& reservation, Handle node);
   void put_claim(const Reservation& reservation, Handle node);

@@ -69,7 +69,11 @@ bool Turns::goes_before(const Lane& a, const Lane& b) const {
     return own.inverse_priority < other.inverse_priority;
   }
   if (&own != &other) {
-    if (const auto order = parts_.shares.compare(own, other); order != 0) return order < 0;
+    const auto next_size = [this](const Lane& lane) {
+      return parts_.shares.size_of(lane.oldest().needs->memory_mb, lane.oldest().width);
+    };
+    const auto order = parts_.shares.compare(own, next_size(a), other, next_size(b));
+    if (order != 0) return order < 0;
   }
   return std::tuple(breadth_of(a), a.by_age.begin()->first) <
          std::tuple(breadth_of(b), b.by_age.begin()->first);

@@ -63,7 +63,7 @@ struct TaskClass {
 
   // These are kept by `Matches` and `Candidates`.
   Openings openings{strategy};
-  std::uint64_t suited_nodes = 0;  ///< Of those that are not offline.
+  std::uint64_t suited_nodes = 0;  ///< Offline nodes are not counted.
   std::vector<std::string> anchors = {};
 
   // These are kept by `Queues` and `Turns`.

@@ -12,10 +12,10 @@
 
 namespace vcp::scheduler {
 
-/// What a new lease would get on a node: a thread at once, or a place in the node's own queue.
+/// A new lease gets either a thread at once, or a place in the node's own queue.
 enum class Start : std::uint8_t { at_once, prefetched };
 
-/// What a node can still take.
+/// The room that a node has left for further leases.
 struct Room {
   Start start = Start::at_once;
   std::uint64_t memory_mb = 0;

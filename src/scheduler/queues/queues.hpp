@@ -21,7 +21,7 @@ namespace vcp::scheduler {
 
 struct Queue;
 
-/// What the queues of a lane have in common: their share, their class, and their key without needs.
+/// The queues of a lane have the same share, the same class, and the same key apart from needs.
 using LaneKey = std::tuple<Share*, TaskClass*, QueueKey>;
 
 /// The queues that differ only in needs of one class. They take their turns together, so that their

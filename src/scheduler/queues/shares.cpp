@@ -55,13 +55,17 @@ void Shares::set_capacity(std::uint64_t threads, std::uint64_t memory_mb) {
       memory_mb > 0 ? static_cast<double>(threads) / static_cast<double>(memory_mb) : 0;
 }
 
-void Shares::note_start(Share& share) {
+double Shares::size_of(std::uint64_t memory_mb, std::uint32_t width) const {
+  return width * std::max(1.0, static_cast<double>(memory_mb) * threads_per_mb_);
+}
+
+void Shares::note_start(Share& share, double size) {
   const double weight = share.owner->policy.weight;
-  const double arrears = kArrearsInTasks * share.typical_ms.value_or(0) / weight;
+  const double arrears = kArrearsInTasks * size * share.typical_ms.value_or(0) / weight;
   double& least = least_used_[share.inverse_priority];
   share.used = std::max(share.used, least - arrears);
   least = std::max(least, share.used - arrears);
-  share.used += kStartMs / weight;
+  share.used += size * kStartMs / weight;
   note_change(share);
 }
 
@@ -79,8 +83,7 @@ void Shares::release(Share& share, std::uint64_t memory_mb) {
 
 void Shares::charge(Share& share, std::uint64_t memory_mb, Duration time) {
   const double ms = std::chrono::duration<double, std::milli>(time).count();
-  const double threads = std::max(1.0, static_cast<double>(memory_mb) * threads_per_mb_);
-  share.used += threads * ms / share.owner->policy.weight;
+  share.used += size_of(memory_mb, 1) * ms / share.owner->policy.weight;
   const double typical = share.typical_ms.value_or(ms);
   share.typical_ms = typical + kNewestLeaseWeight * (ms - typical);
   note_change(share);
@@ -88,21 +91,22 @@ void Shares::charge(Share& share, std::uint64_t memory_mb, Duration time) {
 
 /// One lease of short tasks does not count. A node asks ahead of time for the task that will follow
 /// it, and would otherwise always get another owner's.
-double Shares::held_with(const Share& share, std::uint64_t more_leases) const {
+double Shares::held_with(const Share& share, double more) const {
   const auto leases = static_cast<double>(share.leases);
   const double memory = static_cast<double>(share.memory_mb) * threads_per_mb_;
   const double size = share.leases == 0 ? 1 : std::max(1.0, memory / leases);
   const double counted = share.leases > 0 && share.has_short_tasks() ? leases - 1 : leases;
-  return (counted + static_cast<double>(more_leases)) * size / share.owner->policy.weight;
+  return (counted * size + more) / share.owner->policy.weight;
 }
 
 Standing Shares::standing(const Share& share) const {
   return {.held = held_with(share, 0), .used = share.used};
 }
 
-std::partial_ordering Shares::compare(const Share& a, const Share& b) const {
-  if (held_with(a, 1) <= held_with(b, 0)) return std::partial_ordering::less;
-  if (held_with(b, 1) <= held_with(a, 0)) return std::partial_ordering::greater;
+std::partial_ordering Shares::compare(const Share& a, double size_of_a, const Share& b,
+                                      double size_of_b) const {
+  if (held_with(a, size_of_a) <= held_with(b, 0)) return std::partial_ordering::less;
+  if (held_with(b, size_of_b) <= held_with(a, 0)) return std::partial_ordering::greater;
   return a.used <=> b.used;
 }
 

@@ -26,7 +26,7 @@ struct Standing {
   friend auto operator<=>(const Standing&, const Standing&) = default;
 };
 
-/// What an owner has of the mesh at one priority.
+/// An owner's part of the mesh at one priority.
 struct Share {
   Owner* owner = nullptr;
   std::uint8_t inverse_priority = 0;  ///< 9 minus the priority, so that higher ones sort first.
@@ -74,7 +74,10 @@ class Shares {
   /// Sets what memory is worth in threads.
   void set_capacity(std::uint64_t threads, std::uint64_t memory_mb);
 
-  void note_start(Share& share);
+  /// Returns what a task on `width` nodes holds, in threads.
+  [[nodiscard]] double size_of(std::uint64_t memory_mb, std::uint32_t width) const;
+
+  void note_start(Share& share, double size);
 
   /// Counts a lease among what an owner holds, until `release`.
   void hold(Share& share, std::uint64_t memory_mb);
@@ -85,8 +88,10 @@ class Shares {
 
   [[nodiscard]] Standing standing(const Share& share) const;
 
-  /// Compares two shares of one priority. With three, the order need not be transitive.
-  [[nodiscard]] std::partial_ordering compare(const Share& a, const Share& b) const;
+  /// Compares two shares of one priority, given the sizes of their next tasks. With three, the
+  /// order need not be transitive.
+  [[nodiscard]] std::partial_ordering compare(const Share& a, double size_of_a, const Share& b,
+                                              double size_of_b) const;
 
   /// Returns a number that rises whenever a standing changes.
   [[nodiscard]] std::uint64_t last_change() const { return last_change_; }
@@ -95,7 +100,7 @@ class Shares {
   [[nodiscard]] const std::list<Share*>& by_last_change() const { return changes_; }
 
  private:
-  [[nodiscard]] double held_with(const Share& share, std::uint64_t more_leases) const;
+  [[nodiscard]] double held_with(const Share& share, double more) const;
   void note_change(Share& share);
 
   const Settings& settings_;

@@ -102,7 +102,8 @@ void Polls::respond(PollId id) {
 }
 
 bool Polls::is_polling(Handle node) const {
-  return wants_lease(node) || pollers_[node].polling_until >= clock_.now();
+  return wants_lease(node) ||
+         (pollers_[node].polling_until >= clock_.now() && !is_paused(nodes_[node]));
 }
 
 void Polls::prune_recent_pollers() {

@@ -136,7 +136,8 @@ void Placement::start(TaskEntry& entry, std::vector<Handle> chosen) {
   const bool skips_draw = entry.ticket.task_class().quorums && entry.queue && !entry.queue->only &&
                           task.checks.audit() != Audit::node && !parts_.draws.governs(entry);
   parts_.draws.note_start(entry, chosen.front());
-  parts_.shares.note_start(entry.ticket.share);
+  parts_.shares.note_start(entry.ticket.share,
+                           parts_.shares.size_of(entry.ticket.needs.memory_mb, width));
   parts_.backlog.dequeue(entry);
   parts_.dependencies.forget(task.id);
   // Neighbours get different ranks. Among several parties, this would let a node pick its partner.

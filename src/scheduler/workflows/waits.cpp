@@ -131,7 +131,8 @@ WaitStatus Waits::assess(Time now, const TaskEntry& entry) const {
     status.waiting_for = WaitReason::reservation;
     for (const Handle node : reservation->nodes) status.reserved.push_back(parts_.nodes[node].id());
   } else if (entry.queue && entry.queue->width > 1 &&
-             parts_.reservations.is_out_of_patience(entry)) {
+             parts_.reservations.is_out_of_patience(entry) &&
+             parts_.reservations.has_enough_nodes(entry)) {
     status.waiting_for = WaitReason::reservation;  // It has not had to defend a node yet.
   } else if (status.drawn || status.eligible() == status.nodes_with(Obstacle::busy)) {
     status.waiting_for = WaitReason::free_slots;
@@ -188,8 +189,7 @@ Obstacle Waits::obstacle_of(Handle node, const TaskEntry& entry, const QueueKey&
   }
   if (key.excludes(record)) return cause_of_exclusion(record, task, key);
   if (!accepts_work(record)) return Obstacle::unsuitable;
-  const bool is_paused = record.telemetry && !record.telemetry->paused.empty();
-  if (is_paused || !has_room(record, *task.spec)) return Obstacle::busy;
+  if (is_paused(record) || !has_room(record, *task.spec)) return Obstacle::busy;
   const Precedence first{.inverse_priority = 0, .reservation = 0};
   if (parts_.rooms.start_of(node, entry, first) &&
       !parts_.rooms.start_of(node, entry, usual_precedence(entry))) {

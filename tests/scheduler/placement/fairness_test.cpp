@@ -88,6 +88,29 @@ TEST(FairShare, FollowsTheWeightsOnASingleThreadWhateverWasBefore) {
   EXPECT_NEAR(run(80).at("light"), 20, 2);
 }
 
+TEST(FairShare, LetsSmallTasksFillANodeBetweenTwoThatNeedItAll) {
+  Settings settings;
+  settings.gang_patience = Duration::zero();
+  Mesh mesh(settings);
+  mesh.add_node("a", 8, 1);
+  for (int i = 0; i < 200; ++i) {
+    TaskSpec spec = of(i < 20 ? "large" : "small");
+    spec.limits.memory_mb = i < 20 ? 1'000 : 64;
+    mesh.submit(spec);
+  }
+  std::map<std::string, int> counted;
+  for (int round = 0; round < 20; ++round) {
+    const auto offers = mesh.lease("a", 8);
+    mesh.pass(Duration(500));
+    for (const Offer& offer : offers) {
+      ++counted[offer.task->spec->owner];
+      ASSERT_TRUE(mesh.report(offer, RunStatus::ok).has_value());
+    }
+  }
+  EXPECT_NEAR(counted.at("large"), 10, 1);
+  EXPECT_NEAR(counted.at("small"), 80, 8);
+}
+
 TEST(FairShare, HoldsAcrossManyClasses) {
   Mesh mesh;
   mesh.add_node("a", 100, 1'000);

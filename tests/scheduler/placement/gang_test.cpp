@@ -135,6 +135,16 @@ TEST(Gang, NeedNotHaveAllItsNodesAskAtTheSameMoment) {
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::verifying);
 }
 
+TEST(Gang, DoesNotCountOnANodeThatHasPausedSinceItsLastPoll) {
+  Mesh mesh;
+  mesh.add_node("a");
+  mesh.add_node("b");
+  EXPECT_TRUE(mesh.lease("a").empty());
+  ASSERT_TRUE(mesh.beat("a", {.paused = "on battery"}).has_value());
+  mesh.submit(gang(2));
+  EXPECT_TRUE(mesh.lease("b").empty());
+}
+
 TEST(Gang, LeaseThatIsNeverFetchedRunsOut) {
   Mesh mesh;
   mesh.add_node("a");

@@ -39,6 +39,7 @@ TEST(PendingReasons, AgreeWithEachTasksStatusThroughBackOffsAndReservations) {
     const LeaseRef held{.task = running.task->id, .epoch = running.lease.epoch};
     ASSERT_TRUE(mesh.beat("a", {}, {held}).has_value());
     ASSERT_TRUE(mesh.beat("b").has_value());
+    if (second >= 10) static_cast<void>(mesh.lease("b"));
     mesh.pass(std::chrono::seconds(1));
   }
   EXPECT_TRUE(seen.contains(WaitReason::back_off));

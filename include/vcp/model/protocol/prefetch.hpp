@@ -5,7 +5,7 @@
 #include <chrono>
 #include <string_view>
 
-/// What a node and its coordinator must agree on about the leases that wait for a thread.
+/// The rules that a node and its coordinator share about the leases that wait for a thread.
 namespace vcp::protocol {
 
 /// A node with this feature starts its leases by priority, and sends a heartbeat whenever one has

@@ -164,20 +164,22 @@ std::string unsuitable(const Task& task, const scheduler::WaitStatus& wait_statu
     const std::vector<std::string> first = exclusions(wait_status, nodes.size());
     reasons.insert(reasons.begin(), first.begin(), first.end());
   }
+  if (reasons.empty()) reasons.push_back("the mesh has only " + std::to_string(nodes.size()));
   return lacking(task, wait_status) + ": " + list(reasons);
 }
 
 /// Returns why a suitable node cannot start the task now, or an empty string if it can.
 std::string busy_reason(const Node& node, const TaskSpec& spec) {
-  if (node.telemetry && !node.telemetry->paused.empty()) return node.telemetry->paused;
-  return scheduler::has_room(node, spec) ? "" : "busy";
+  if (scheduler::is_paused(node)) return node.telemetry->paused;
+  const bool has_thread = node.leases < node.registration.threads;
+  return has_thread && scheduler::has_room(node, spec) ? "" : "busy";
 }
 
 std::string awaited(const NodeId& drawn) {
   return "node " + drawn.value + " was drawn for its next run, and is not free yet";
 }
 
-std::string busy(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
+std::string busy_nodes(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
   std::vector<std::string> busy_reasons;
   for (const NodePtr& node : nodes) {
     if (!is_suitable(*node, spec)) continue;
@@ -185,15 +187,21 @@ std::string busy(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
       busy_reasons.push_back(node->id().value + ": " + std::move(why));
     }
   }
-  return "no node that can run it is free: " + list(busy_reasons);
+  return list(busy_reasons);
 }
 
-std::string reservation(const TaskSpec& spec, const scheduler::WaitStatus& wait_status) {
+std::string gang_remark(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
+  const std::string busy = busy_nodes(spec, nodes);
+  return busy.empty() ? "" : " (" + busy + ")";
+}
+
+std::string reservation(const TaskSpec& spec, const scheduler::WaitStatus& wait_status,
+                        const std::vector<NodePtr>& nodes) {
   std::vector<std::string> names;
   for (const NodeId& node : wait_status.reserved) names.push_back(node.value);
   if (wait_status.nodes_needed > 1) {
-    return fmt::format("it needs {} nodes at once, and reserves them as they become free{}",
-                       wait_status.nodes_needed,
+    return fmt::format("it needs {} nodes at once, and reserves them as they become free{}{}",
+                       wait_status.nodes_needed, gang_remark(spec, nodes),
                        names.empty() ? "" : "; so far it has " + list(names));
   }
   if (names.empty()) {
@@ -305,11 +313,13 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
     case WaitReason::eligible_nodes:
       return unsuitable(task, wait_status, nodes);
     case WaitReason::free_slots:
-      return wait_status.drawn ? awaited(*wait_status.drawn) : busy(*task.spec, nodes);
+      return wait_status.drawn
+                 ? awaited(*wait_status.drawn)
+                 : "no node that can run it is free: " + busy_nodes(*task.spec, nodes);
     case WaitReason::quota:
       return "its owner is already running as many tasks as allowed";
     case WaitReason::reservation:
-      return reservation(*task.spec, wait_status);
+      return reservation(*task.spec, wait_status, nodes);
     case WaitReason::other_tasks:
       return "it is waiting for " + predecessors(wait_status) + ", which must end first";
     case WaitReason::turn:
@@ -322,7 +332,8 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
   }
   if (asking >= wait_status.nodes_needed) return "it is next in line";
   return wait_status.nodes_needed > 1
-             ? "too few of the nodes that can run it are free and asking for work"
+             ? "too few of the nodes that can run it are free and asking for work" +
+                   gang_remark(*task.spec, nodes)
              : "no node that can run it is asking for work";
 }
 
