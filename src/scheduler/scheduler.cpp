@@ -53,7 +53,7 @@ struct Scheduler::Parts {
   Presence presence{settings, clock, nodes, polls};
   Accounts accounts{classes, nodes};
   Draws draws{{settings, clock, random, classes, queues, nodes, presence, accounts}};
-  Credits credits{clock, nodes};
+  Credits credits{clock, nodes, accounts};
 
   Matches matches{classes, queues, nodes};
   Prefetch prefetch{{clock, queues, nodes, leases, draws}};

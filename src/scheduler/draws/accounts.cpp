@@ -15,6 +15,9 @@ namespace {
 /// share of a node grow to what it can do.
 constexpr double kOpenTasksPerShare = 1.5;
 
+/// Slow growth gives the audits time to catch colluders before they hold most shares.
+constexpr double kGrowthPerRound = 1.25;
+
 double open_limit(const Account& account, double part) {
   return kOpenTasksPerShare * part * static_cast<double>(account.open);
 }
@@ -22,20 +25,25 @@ double open_limit(const Account& account, double part) {
 /// Returns the account for classes that leave another. A node can bring that about by coming and
 /// going, so they keep the figures that decide how long a drawn node is awaited.
 std::shared_ptr<Account> split_from(const Account& old) {
-  return std::make_shared<Account>(Account{
-      .closed = old.closed, .typical_run = old.typical_run, .local_credit = old.local_credit});
+  return std::make_shared<Account>(
+      Account{.closed = old.closed,
+              .typical_run = old.typical_run,
+              .local_credit = old.local_credit,
+              .ceilings = old.is_common ? decltype(old.ceilings)() : old.ceilings});
 }
 
 }  // namespace
 
 void Accounts::add_node(Handle node) {
   if (node >= opened_.size()) opened_.resize(node + 1);
+  common_->ceilings[node] = std::max(nodes_[node].share(), 1.0);
 }
 
 void Accounts::remove_node(Handle node) {
   for (TaskClass* const each : classes_.with_quorums()) {
     each->quorums->pool.erase(node);
     each->quorums->account->local_credit.erase(node);
+    each->quorums->account->ceilings.erase(node);
   }
 }
 
@@ -61,7 +69,8 @@ void Accounts::assign() {
 
 void Accounts::move(Quorums& quorums, const std::shared_ptr<Account>& account) const {
   if (quorums.account == account) return;
-  const bool has_other_shares = quorums.account->local_credit != account->local_credit;
+  const bool has_other_shares =
+      !quorums.account->ceilings.empty() || (!account->is_common && !account->ceilings.empty());
   quorums.account = account;
   if (!has_other_shares) return;
   const std::vector<Handle> members = quorums.pool.members();
@@ -78,10 +87,25 @@ void Accounts::note_backlogs() {
 
 void Accounts::put(Handle node, Quorums& quorums, bool is_ready) const {
   const Node& record = nodes_[node];
-  auto& credits = quorums.account->local_credit;
-  if (record.credit < 0 || record.is_on_probation()) credits.erase(node);
-  const auto credit = credits.find(node);
-  quorums.pool.put(node, record, is_ready, credit == credits.end() ? 0 : credit->second);
+  Account& account = *quorums.account;
+  if (record.credit < 0 || record.is_on_probation()) account.local_credit.erase(node);
+  const double share = std::min(full_share(node, account), ceiling(node, account));
+  quorums.pool.put(node, record, is_ready, share - record.share());
+}
+
+void Accounts::raise_ceiling(Handle node, Account& account) const {
+  const double old = ceiling(node, account);
+  account.ceilings[node] = std::clamp(full_share(node, account), old, kGrowthPerRound * old);
+}
+
+double Accounts::full_share(Handle node, const Account& account) const {
+  const auto credit = account.local_credit.find(node);
+  return nodes_[node].share() + (credit == account.local_credit.end() ? 0 : credit->second);
+}
+
+double Accounts::ceiling(Handle node, const Account& account) const {
+  const auto own = account.ceilings.find(node);
+  return own == account.ceilings.end() ? common_->ceilings.at(node) : own->second;
 }
 
 /// A task stays open until it ends, so answering at once or handing it back frees nothing. A node

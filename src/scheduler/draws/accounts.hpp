@@ -33,6 +33,9 @@ class Accounts {
   /// Adds the node to a class's pool, or updates its entry.
   void put(Handle node, Quorums& quorums, bool is_ready) const;
 
+  /// Lets the node's share count for a little more in the account, if its record calls for that.
+  void raise_ceiling(Handle node, Account& account) const;
+
   /// Returns whether the node may have the first replica of another task of the class.
   [[nodiscard]] bool may_open(Handle node, const Quorums& quorums) const;
 
@@ -48,6 +51,8 @@ class Accounts {
     double part = 0;  ///< The node's part of the shares when it opened the last one.
   };
 
+  [[nodiscard]] double full_share(Handle node, const Account& account) const;
+  [[nodiscard]] double ceiling(Handle node, const Account& account) const;
   void move(Quorums& quorums, const std::shared_ptr<Account>& account) const;
 
   const Classes& classes_;

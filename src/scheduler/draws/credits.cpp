@@ -16,7 +16,7 @@ constexpr std::uint64_t kHalveAfterPerOpenTask = 8;
 /// A result earns nothing if another replica took more than this many times as long.
 constexpr int kMaxCreditedSpeedup = 10;
 
-/// Credit is paid only while there is at most one open dispute for this many nodes.
+/// A round ends only while there is at most one open dispute for this many nodes.
 constexpr std::uint64_t kNodesPerDispute = 16;
 
 constexpr Duration kDebtHalfLife = std::chrono::minutes(10);
@@ -49,18 +49,17 @@ void Credits::note_results(const TaskEntry& entry) {
     if ((result.took + Duration(1)) * kMaxCreditedSpeedup < longest) continue;
     if (nodes_[*node].credit < 0) {
       nodes_.add_credit(*node, 1);
-    } else if (quorums->account->has_backlog) {
+    } else {
       earn(*node, *quorums);
     }
   }
 }
 
-/// Credit is paid once half of the nodes have earned some. Otherwise colluders could raise their
-/// shares by confirming each other at once, over and over, before any honest run has ended. It
-/// also waits while many results are disputed, because a node that lies at once is fastest of all
+/// A round ends once half of the nodes have a confirmed result, which a minority cannot hasten. It
+/// goes on while many results are disputed, because a node that lies at once is the fastest of all
 /// until it is caught.
 void Credits::earn(Handle node, const Quorums& quorums) {
-  ++quorums.account->unpaid[node];
+  quorums.account->unpaid[node] += quorums.account->has_backlog ? 1 : 0;
   const std::size_t nodes = quorums.pool.members().size();
   if (2 * quorums.account->unpaid.size() > nodes &&
       kNodesPerDispute * quorums.account->disputed <= nodes) {
@@ -81,8 +80,9 @@ void Credits::pay(const Quorums& quorums) {
       nodes_.add_credit(node, static_cast<std::int32_t>(credit));
     } else {
       account.local_credit[node] += credit;
-      nodes_.mark_stale(node);
     }
+    accounts_.raise_ceiling(node, account);
+    nodes_.mark_stale(node);
   }
   const std::uint64_t nodes = account.is_common
                                   ? nodes_.counts().nodes[std::to_underlying(NodeStatus::online)]

@@ -264,10 +264,10 @@ bool Draws::is_overdue(const TaskEntry& entry, const Wait& wait, Time last_progr
   if (waited < parts_.settings.min_draw_wait) return false;
   if (wait.account->closed >= wait.closed_limit) return true;
   if (parts_.clock.now() - last_progress >= time_limit(*entry.record)) return true;
-  // The fewer nodes are ready, the more a new draw would favour those that always are. A
-  // minority must not bring one about, however quickly it finishes tasks.
+  // The fewer nodes are ready, the more a new draw would favour those that always are. Colluders
+  // must not bring one about by themselves, however quickly they finish tasks.
   const double ready = quorums.pool.weight(wait.excluded_owners).ready_part();
-  if (ready <= 0.5) return false;
+  if (3 * ready < 2) return false;
   const Duration usual_wait = quorums.account->closed == 0
                                   ? parts_.settings.min_draw_wait
                                   : std::max(2 * quorums.account->typical_run, kShortestUsualWait);

@@ -24,6 +24,10 @@ struct Account {
 
   /// Credit that counts only in the draws of these classes.
   std::unordered_map<Handle, std::uint32_t> local_credit = {};
+
+  /// The most that each node's share counts for. Without an entry, that of the common account
+  /// holds.
+  std::unordered_map<Handle, double> ceilings = {};
 };
 
 }  // namespace vcp::scheduler

@@ -18,7 +18,7 @@ std::uint64_t hash_of(Handle handle) { return std::hash<std::string_view>()(obje
 
 }  // namespace
 
-void DrawPool::put(Handle handle, const Node& node, bool is_ready, std::uint32_t local_credit) {
+void DrawPool::put(Handle handle, const Node& node, bool is_ready, double correction) {
   make_room(handle);
   Member& member = by_handle_[handle];
   if (contains(handle) && member.owner->first != node.registration.owner) erase(handle);
@@ -30,7 +30,7 @@ void DrawPool::put(Handle handle, const Node& node, bool is_ready, std::uint32_t
     fingerprint_ += hash_of(handle);
     if (member.is_invited) ++invited_;
   }
-  const double share = node.share() + local_credit;
+  const double share = node.share() + correction;
   const auto units = static_cast<std::uint64_t>(std::max(share * kUnitsPerShare, 1.0));
   set_weight(handle, {.all = units, .ready = is_ready ? units : 0});
 }

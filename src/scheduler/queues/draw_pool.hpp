@@ -28,8 +28,8 @@ class DrawPool {
     }
   };
 
-  /// Adds the node, or updates its entry. `local_credit` is added to its share.
-  void put(Handle handle, const Node& node, bool is_ready, std::uint32_t local_credit = 0);
+  /// Adds the node, or updates its entry. `correction` is added to its share.
+  void put(Handle handle, const Node& node, bool is_ready, double correction = 0);
   void erase(Handle handle);
 
   [[nodiscard]] bool contains(Handle handle) const { return share(handle) > 0; }

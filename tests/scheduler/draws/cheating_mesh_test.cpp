@@ -23,11 +23,11 @@ TEST(CheatingMesh, NoStrategyWinsMuchMoreThanFairDrawsAllow) {
   }
 }
 
-TEST(CheatingMesh, AThirdOfTheNodesCannotTakeOverByLyingAtOnce) {
-  for (const std::uint32_t threads : {1U, 64U}) {
-    const Cheats cheats{.name = "", .alone = Alone::lies, .declared_threads = threads};
+TEST(CheatingMesh, AThirdOfTheNodesCannotTakeOver) {
+  for (const Alone alone : {Alone::lies, Alone::computes, Alone::stalls}) {
+    const Cheats cheats{.name = "", .alone = alone, .declared_threads = 64};
     const Scenario scenario{.honest = std::vector<Machine>(20), .cheats = cheats};
-    EXPECT_LE(Simulation(scenario, 1).run().wrong, 50U) << threads;
+    EXPECT_LE(Simulation(scenario, 1).run().wrong, scenario.tasks / 9) << static_cast<int>(alone);
   }
 }
 
@@ -67,7 +67,7 @@ TEST(CheatingMesh, ANewMeshOfEqualNodesIsPrompt) {
 }
 
 TEST(CheatingMesh, AMixedMeshIsUsedInFullOnceItIsWarm) {
-  const Scenario scenario{.honest = mixed_machines(), .colluders = 0, .tasks = 8'000};
+  const Scenario scenario{.honest = mixed_machines(), .colluders = 0, .tasks = 16'000};
   const Figures figures = Simulation(scenario, 1).run();
   EXPECT_GE(figures.warm_throughput, 0.9);
   EXPECT_LE(figures.audits, 0.06 * scenario.tasks);
@@ -75,7 +75,7 @@ TEST(CheatingMesh, AMixedMeshIsUsedInFullOnceItIsWarm) {
 
 TEST(CheatingMesh, WorkThatFewNodesCanDoRaisesTheirSharesOnlyOfThatWork) {
   const Scenario scenario{
-      .honest = mixed_machines(), .colluders = 0, .tasks = 8'000, .unsuitable_nodes = 50};
+      .honest = mixed_machines(), .colluders = 0, .tasks = 16'000, .unsuitable_nodes = 50};
   const Figures figures = Simulation(scenario, 1).run();
   EXPECT_GE(figures.warm_throughput, 0.9);
   EXPECT_EQ(figures.largest_share, 4);
