@@ -142,8 +142,8 @@ struct Lease : model::RunParameters {
   std::uint64_t memory_mb = 0;           ///< Total memory needed, if above the module's limit.
   std::optional<ProofOrder> proof = {};  ///< If set, the result must include a proof.
   std::optional<TrainingOrder> training = {};
-  std::string owner = {};      ///< The task's owner. Coordinators of release 0.1.0 omit it.
-  std::uint32_t priority = 0;  ///< Coordinators up to 0.6.0 omit it.
+  std::string owner = {};  ///< The task's owner. Coordinators of release 0.1.0 omit it.
+  std::optional<std::uint32_t> priority = {};  ///< Coordinators up to 0.6.0 omit it.
   std::vector<LeasedFile> files = {};
   std::vector<LeasedContent> file_contents = {};
   std::optional<StretchOrder> stretch = {};  ///< Set if the task has checkpoints.
@@ -202,7 +202,7 @@ void describe(Visitor& visit, Is<Lease> auto& r) {
                             "`max_execution_time_sec` applies. Gas counts may exceed 2^53."});
   visit(r.priority, {.name = "priority",
                      .help = "A node with the feature `recall` starts its waiting leases with the "
-                             "highest first. Omitted if it is 0."});
+                             "highest first."});
   // The parameters of release 0.1.0 have fixed places above. All later ones follow here.
   const auto visit_later = [&visit](const model::RunField& field, auto& parameter) {
     if (!field.feature.empty()) visit(parameter, {.name = field.name, .help = field.help});
