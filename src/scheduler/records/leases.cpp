@@ -173,6 +173,7 @@ bool Leases::awaits_thread(Epoch epoch) const {
   // The tasks ahead of it may have ended since the heartbeat.
   const auto ahead = std::ranges::count_if(held_by(lease.node), [&](Epoch other) {
     const LeaseStage stage = at(other).stage;
+    if (stage == LeaseStage::unreported) return at(other).has_thread;
     return stage == LeaseStage::running || (stage == LeaseStage::queued && other < epoch);
   });
   return std::cmp_greater_equal(ahead, nodes_[lease.node].registration.threads);
