@@ -12,7 +12,8 @@ QUICK = ["SECURITY.md", "examples/README.md", "docs/operating/load-tests.md",
          *_in("docs/guides",
               """checkpoints command-line many-tasks receipts replaying-in-a-browser rest
                  verification web-page"""),
-         *_in("docs/operating", "browsers clusters installing machine-code security witnesses"),
+         *_in("docs/operating",
+              "browsers clusters installing machine-code security sharing witnesses"),
          *_in("docs/reference",
               """errors exec export-folders limits proof-formats python-interpreter python-pools
                  receipts rest sandbox segments""")]

@@ -291,7 +291,9 @@ class Simulation final : EventLoop {
     TaskSpec spec;
     spec.owner = kCoalition;
     spec.max_retries = 0;
-    spec.requirements.max_execution_time_sec = kMaxPlainSeconds;
+    // This is long enough for the others to use up all their new draws.
+    spec.requirements.max_execution_time_sec =
+        static_cast<std::uint32_t>(5 * kTimeLimitInLengths * seconds(scenario_.length));
     spec.requirements.constraints = Constraints{.require_gpu = true, .min_bandwidth_mbps = 100};
     submit_own(spec);
     spec.requirements.constraints = Constraints{.min_bandwidth_mbps = 100};

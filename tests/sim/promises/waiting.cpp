@@ -57,7 +57,7 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   }
   const bool failed_it =
       std::ranges::find(task.failures, id, &model::Attempt::node) != task.failures.end();
-  const bool verified = task.spec->verification.mode != VerificationMode::none;
+  const bool verified = model::replication_of(task).is_verified();  // So is every repair.
   const auto drop = std::ranges::find(*task.drops, id, &model::Drop::node);
   if (drop != task.drops->end() && drop->count >= 3) return false;
   const bool may_have_quorum = compared && task.node_results.size() >= task.verification().agree;
