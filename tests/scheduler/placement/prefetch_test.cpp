@@ -12,7 +12,7 @@ class PrefetchTest : public testing::Test {
  protected:
   static constexpr std::uint32_t kSlots = 256;
   static constexpr Duration kRecallDelay{200};
-  static constexpr Telemetry kNear{.avg_latency_ms = 1};
+  static inline const Telemetry kNear{.avg_latency_ms = 1};
 
   /// Adds a node of one thread that has just returned this many results.
   void add(const std::string& id, bool takes_recalls, int results) {
