@@ -30,7 +30,7 @@ struct Standing {
 struct Share {
   Owner* owner = nullptr;
   std::uint8_t inverse_priority = 0;  ///< 9 minus the priority, so that higher ones sort first.
-  std::uint32_t lanes = 0;            ///< Those that may start tasks. Kept by `Queues`.
+  std::uint32_t lanes = 0;            ///< How many of its lanes may start tasks.
 
   std::uint64_t leases = 0;
   std::uint64_t memory_mb = 0;
