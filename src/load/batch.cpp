@@ -56,7 +56,9 @@ Async<void> BatchStream::read(Recorder& recorder) {
     const auto [error, count] = co_await channel_.read_some(buffer);
     state = parser_.feed({buffer.data(), count});
     if (parser_.status() == 200) take_answers(recorder);
-    if (error) break;
+    if (!error) continue;
+    if (state == ResponseParser::State::more) note_outage(recorder, error);
+    break;
   }
   channel_.close();
   watch_timer_.cancel();
@@ -87,16 +89,26 @@ void BatchStream::take_answers(Recorder& recorder) {
   body_.erase(0, start);
 }
 
+/// Notes that the response broke off. A batch is never sent again, so it sees no end of the outage.
+void BatchStream::note_outage(Recorder& recorder, const error_code& error) const {
+  if (is_interrupted() || is_refused() || answered_ == count_) return;
+  const Moment now = Clock::now();
+  if (has_given_up_) return recorder.outages().note_absence(last_answer_, now, kSilence);
+  recorder.outages().note_absence(now, now, "the connection was lost: " + error.message());
+}
+
 void BatchStream::record_missing(Recorder& recorder) {
-  const bool is_refused = parser_.status() != 200 && parser_.status() != 0;
-  const std::optional failure = is_refused ? unexpected_status(parser_.status(), body_)
-                                           : Failure{.reason = "no answer", .is_unfinished = true};
+  const std::optional failure = is_refused()
+                                    ? unexpected_status(parser_.status(), body_)
+                                    : Failure{.reason = "no answer", .is_unfinished = true};
   const Moment now = Clock::now();
   for (; answered_ < lines_sent(); ++answered_) {
     recorder.record(failure, sent_[answered_ / block_lines_], now);
   }
   if (!is_interrupted()) recorder.failed(failure->reason, count_ - answered_);
 }
+
+bool BatchStream::is_refused() const { return parser_.status() != 200 && parser_.status() != 0; }
 
 std::uint64_t BatchStream::lines_sent() const {
   return std::min<std::uint64_t>(count_, sent_.size() * block_lines_);

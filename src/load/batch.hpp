@@ -34,7 +34,9 @@ class BatchStream {
   Async<void> read(Recorder& recorder);
   Async<void> watch();
   void take_answers(Recorder& recorder);
+  void note_outage(Recorder& recorder, const error_code& error) const;
   void record_missing(Recorder& recorder);
+  [[nodiscard]] bool is_refused() const;
   [[nodiscard]] std::uint64_t lines_sent() const;
 
   Target& target_;

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "interruption.hpp"
 #include "own_tasks.hpp"
 #include "responses.hpp"
 #include "task_template.hpp"
@@ -61,9 +62,11 @@ Result<> remove_if_present(Target& target, const std::string& path) {
 Result<> remove_all(Target& target, Footprint& footprint) {
   if (footprint.has_tasks) VCP_TRY(remove_tasks(target, footprint.run_id));
   footprint.has_tasks = false;
+  note_leftovers(footprint.describe());
   if (!footprint.module_id.empty())
     VCP_TRY(remove_if_present(target, "/modules/" + footprint.module_id));
   footprint.module_id.clear();
+  note_leftovers(footprint.describe());
   Prepared node("/nodes/" + footprint.node_name());
   for (std::uint64_t number = 0; number < footprint.nodes; ++number) {
     VCP_TRY(remove_if_present(target, std::string(node.at(number))));
@@ -73,15 +76,19 @@ Result<> remove_all(Target& target, Footprint& footprint) {
 
 }  // namespace
 
+std::string Footprint::describe() const {
+  std::string text;
+  if (has_tasks) text += fmt::format("; the tasks have the tag {}={}", kRunTag, run_id);
+  if (!module_id.empty()) text += "; the module is " + module_id;
+  if (nodes > 0) text += "; the nodes' names contain " + run_id;
+  return text;
+}
+
 Result<> clean_up(Target& target, Footprint footprint) {
   const Result<> removed = remove_all(target, footprint);
   if (removed) return {};
-  std::string text = "cannot clean up: " + removed.error().message;
-  if (footprint.has_tasks)
-    text += fmt::format("; the tasks have the tag {}={}", kRunTag, footprint.run_id);
-  if (!footprint.module_id.empty()) text += "; the module is " + footprint.module_id;
-  if (footprint.nodes > 0) text += "; the nodes' names contain " + footprint.run_id;
-  return fail(removed.error().code, text);
+  return fail(removed.error().code,
+              "cannot clean up: " + removed.error().message + footprint.describe());
 }
 
 }  // namespace vcp::load

@@ -20,6 +20,9 @@ struct Footprint {
   [[nodiscard]] std::string node_name() const {
     return "load-" + run_id + "-" + std::string(Prepared::kNumber);
   }
+
+  /// Returns how to find these things, as clauses that each begin with a semicolon.
+  [[nodiscard]] std::string describe() const;
 };
 
 /// Cancels and deletes the tasks, and deletes the module and the nodes. An error says what is left.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "driver.hpp"
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/as_tuple.hpp>
 #include <optional>
@@ -82,10 +83,18 @@ Async<void> Driver::serve(Lane& lane) {
     co_await exchange(lane, *ticket);
     lane.busy_since.reset();
   }
-  if (--serving_ > 0) co_return;
+  if (--serving_ == 0) finish();
+}
+
+void Driver::finish() {
   watch_timer_.cancel();
   // Otherwise a few quick responses would show a higher rate than was offered.
   if (!stopped_) recorder_.lasted_until(schedule_.due(last_response_));
+  // Only a closed loop that ends by the clock never makes up for the time that it has lost.
+  const Schedule::Bounds& bounds = plan_.bounds;
+  if (bounds.rate || !bounds.duration || schedule_.taken() == bounds.count) return;
+  const Moment end = std::min(Clock::now(), recorder_.start() + *bounds.duration);
+  recorder_.outages().estimate_omitted(recorder_.count(), recorder_.start(), end);
 }
 
 Async<void> Driver::exchange(Lane& lane, const Ticket& ticket) {
@@ -99,13 +108,14 @@ Async<void> Driver::exchange(Lane& lane, const Ticket& ticket) {
   }
   lane.parser.emplace(lane.body);
   lane.body.clear();
+  const Moment sent = Clock::now();
   error_code error = co_await lane.channel.write(plan_.request.at(ticket.number));
   if (!error) error = co_await receive(lane);
   if (error) {
     lose(lane, ticket, {.reason = lane.timed_out ? "timed out" : error.message()});
     co_return;
   }
-  judge(lane, ticket);
+  judge(lane, ticket, sent);
   if (!lane.parser->keep_alive()) lane.channel.close();
 }
 
@@ -123,7 +133,7 @@ Async<error_code> Driver::receive(Lane& lane) {
   co_return outcome;
 }
 
-void Driver::judge(const Lane& lane, const Ticket& ticket) {
+void Driver::judge(const Lane& lane, const Ticket& ticket, Moment sent) {
   const Moment now = last_response_ = Clock::now();
   std::optional<Failure> failure;
   if (lane.parser->status() != plan_.status) {
@@ -132,6 +142,7 @@ void Driver::judge(const Lane& lane, const Ticket& ticket) {
     failure = plan_.check(lane.body, ticket.due, now);
   }
   recorder_.record(failure, ticket.due, now);
+  if (!failure) recorder_.outages().note_success(ticket.due, sent);
 }
 
 void Driver::lose(Lane& lane, const Ticket& ticket, Failure failure) {
@@ -144,6 +155,12 @@ void Driver::lose(Lane& lane, const Ticket& ticket, Failure failure) {
 Async<Result<>> Driver::reconnect(Lane& lane) {
   for (int attempt = 1;; ++attempt) {
     Result<> opened = co_await lane.channel.open();
+    const Moment now = Clock::now();
+    if (opened) {
+      recorder_.outages().note_presence(now);
+    } else if (!lane.timed_out) {
+      recorder_.outages().note_absence(now, now, opened.error().message);
+    }
     if (opened || lane.timed_out || stopped_ || attempt == kConnectAttempts) co_return opened;
     lane.timer.expires_after(kConnectInterval);
     co_await lane.timer.async_wait(kToTuple);
@@ -172,6 +189,7 @@ Async<void> Driver::watch() {
 void Driver::give_up_if_silent_since(Moment moment) {
   if (stopped_ || last_response_ > moment) return;
   has_given_up_ = true;
+  recorder_.outages().note_absence(moment, Clock::now(), kSilence);
   recorder_.failed("not sent", schedule_.remaining());
   stop();
 }

@@ -24,6 +24,9 @@ inline constexpr std::chrono::seconds kGrace{2};
 /// The limit on a response, or on one line of a batch's response.
 inline constexpr std::size_t kMaxResponseBytes = std::size_t{1} << 30;
 
+/// The reason for an outage in which the server kept its connections open.
+inline constexpr const char* kSilence = "the server stopped answering";
+
 /// Returns what is wrong with a response's body, if anything. The latency has been taken by then.
 using BodyCheck =
     std::function<std::optional<Failure>(std::string_view body, Moment due, Moment answered)>;
@@ -67,10 +70,11 @@ class Driver {
   Async<error_code> receive(Lane& lane);
   Async<Result<>> reconnect(Lane& lane);
   Async<void> watch();
-  void judge(const Lane& lane, const Ticket& ticket);
+  void judge(const Lane& lane, const Ticket& ticket, Moment sent);
   void lose(Lane& lane, const Ticket& ticket, Failure failure);
   void give_up_if_silent_since(Moment moment);
   void stop();
+  void finish();
 
   Target& target_;
   Plan plan_;

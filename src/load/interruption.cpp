@@ -6,42 +6,66 @@
 #include <atomic>
 #include <cerrno>
 #include <csignal>
+#include <forward_list>
 #include <initializer_list>
 #include <string_view>
+#include <utility>
+
+#include "schedule.hpp"
 
 namespace vcp::load {
 namespace {
 
-std::atomic<int> noted_signal = 0;  // A signal handler can only reach globals.
+constexpr std::chrono::seconds kSameInterruption{1};
 
-void handle_signals_with(void (*handler)(int)) {
-  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
-    // A signal that is ignored, as under nohup, must stay ignored.
-    if (std::signal(signal, handler) == SIG_IGN) std::signal(signal, SIG_IGN);
-  }
+// A signal handler can only reach globals, and only those that need no lock.
+std::atomic<int> noted_signal = 0;
+std::atomic<Moment> noted_at = Moment::max();
+std::atomic<const char*> leftovers = "";
+static_assert(std::atomic<Moment>::is_always_lock_free);
+
+void say(std::string_view text) { (void)!::write(STDERR_FILENO, text.data(), text.size()); }
+
+void end_by(int signal) {
+  std::signal(signal, SIG_DFL);
+  std::raise(signal);
 }
 
-void note_signal(int signal) {
+void handle_signal(int signal) {
   const int interrupted_errno = errno;
-  noted_signal = signal;
-  handle_signals_with(SIG_DFL);
-  constexpr std::string_view kNotice = "vcp-load: stopping; interrupt again to end at once\n";
-  (void)!::write(STDERR_FILENO, kNotice.data(), kNotice.size());
+  const Moment now = Clock::now();
+  if (Moment first = Moment::max(); noted_at.compare_exchange_strong(first, now)) {
+    noted_signal = signal;
+    say("vcp-load: stopping; interrupt again to end at once\n");
+  } else if (now - first >= kSameInterruption) {
+    say("vcp-load: ended at once, without writing the reports");
+    say(leftovers.load());
+    say("\n");
+    end_by(signal);
+  }
   errno = interrupted_errno;
 }
 
 }  // namespace
 
 void catch_interruptions() {
-  handle_signals_with(note_signal);
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+    // A signal that is ignored, as under nohup, must stay ignored.
+    if (std::signal(signal, handle_signal) == SIG_IGN) std::signal(signal, SIG_IGN);
+  }
   std::signal(SIGPIPE, SIG_IGN);  // Ctrl-C also ends a `tee` that reads the output.
 }
 
 bool is_interrupted() { return noted_signal != 0; }
 
-int take_interruption() {
-  handle_signals_with(SIG_DFL);
-  return noted_signal.exchange(0);
+void note_leftovers(std::string text) {
+  // The handler may be reading an earlier text in another thread, so all of them are kept.
+  static std::forward_list<std::string> texts;
+  leftovers = texts.emplace_front(std::move(text)).c_str();
+}
+
+void end_if_interrupted() {
+  if (is_interrupted()) end_by(noted_signal);
 }
 
 }  // namespace vcp::load

@@ -22,6 +22,7 @@ std::string outcomes_of(const Recorder& recorder) {
     text += fmt::format("; {} × {}", count, reason);
     if (recorder.examples().contains(reason)) text += " (" + recorder.examples().at(reason) + ")";
   }
+  for (const std::string& outage : describe_outages(recorder)) text += "; " + outage;
   return text;
 }
 

@@ -3,7 +3,7 @@
 // docs/operating/load-tests.md.
 #include <fmt/format.h>
 
-#include <csignal>
+#include <algorithm>
 #include <fstream>
 #include <iostream>
 
@@ -25,6 +25,13 @@ void note_error(Run& run, const Result<>& outcome) {
   run.errors.push_back(outcome.error().message);
 }
 
+void note_interruption(Run& run) {
+  const std::string error = "interrupted";
+  if (is_interrupted() && std::ranges::count(run.errors, error) == 0) {
+    note_error(run, fail(Code::unavailable, error));
+  }
+}
+
 /// Runs the scenario. Leaves `target` open for the cleanup, if it got that far.
 Result<> run_scenario(const Settings& settings, std::unique_ptr<Target>& target,
                       Footprint& footprint, Run& run) {
@@ -42,6 +49,8 @@ void print_results(const Run& run) {
   for (const Recorder& recorder : run.recorders) {
     for (const auto& [reason, example] : recorder.examples())
       say(reason + ", for example: " + example);
+    for (const std::string& outage : describe_outages(recorder))
+      say(recorder.name() + ": " + outage);
     if (recorder.total() == 0) say(recorder.name() + ": nothing was sent");
     if (const auto stall = recorder.longest_stall(); stall && verdict(run) == Exit::passed) {
       say("warning: " + recorder.name() + ": nothing was answered for " +
@@ -73,10 +82,10 @@ Exit run_program(int argc, const char* const* argv) {
   Footprint footprint{.run_id = fmt::format("{:016x}", random.next())};
   std::unique_ptr<Target> target;
   note_error(run, run_scenario(settings, target, footprint, run));
-  const int signal = take_interruption();
-  if (signal != 0) note_error(run, fail(Code::unavailable, "interrupted"));
+  note_interruption(run);
   print_results(run);
   if (target && settings.workload.cleans_up) note_error(run, clean_up(*target, footprint));
+  note_interruption(run);
 
   // A failed run also writes its reports, so that CI never shows those of an earlier one.
   note_error(run, write_report(settings.svg_file,
@@ -84,7 +93,7 @@ Exit run_program(int argc, const char* const* argv) {
   note_error(run, write_report(settings.junit_file, to_junit(run)));
   note_error(run, write_report(settings.json_file, to_json(run)));
   if (verdict(run) != Exit::passed) say("the run did not pass");
-  if (signal != 0) std::raise(signal);
+  end_if_interrupted();
   return verdict(run);
 }
 

@@ -20,7 +20,7 @@ Result<> OwnTasks::check(Recorder& recorder) {
 Result<> OwnTasks::follow(Recorder& recorder) {
   last_progress_ = Clock::now();
   while (!open_.empty() && !is_interrupted()) {
-    VCP_TRY(wait_for_samples());
+    VCP_TRY(wait_for_samples(recorder));
     const Moment waited_until = Clock::now();
     VCP_TRY(read_all(recorder, false));
     if (waited_until - last_progress_ >= target_.patience()) return read_all(recorder, true);
@@ -28,21 +28,38 @@ Result<> OwnTasks::follow(Recorder& recorder) {
   return {};
 }
 
+/// Reads from the API, and notes any outage. That holds back one request, which is this one.
+Result<json::Value> OwnTasks::get(const std::string& path, Recorder& recorder,
+                                  std::chrono::seconds wait) {
+  const Moment asked = Clock::now();
+  auto body = target_.call_patiently(client::Verb::get, path, wait, [&](const Error& error) {
+    const Moment now = Clock::now();
+    const Moment since = error.code == Code::timed_out ? asked : now;
+    if (error.code != Code::rate_limited)
+      recorder.outages().note_absence(since, now, error.message);
+    return !is_interrupted();
+  });
+  if (body || !client::is_transient(body.error().code)) {
+    recorder.outages().note_presence(Clock::now(), /*omitted=*/1);
+  }
+  return body;
+}
+
 /// Waits until all samples have ended, or one takes too long. Tasks run roughly in order, so few
 /// others are left by then.
-Result<> OwnTasks::wait_for_samples() {
+Result<> OwnTasks::wait_for_samples(Recorder& recorder) {
   for (std::size_t i = (open_.size() - 1) % kIdsPerRequest; i < open_.size(); i += kIdsPerRequest) {
-    VCP_TRY_ASSIGN(const bool has_ended, wait_for(open_[i].id));
+    VCP_TRY_ASSIGN(const bool has_ended, wait_for(open_[i].id, recorder));
     if (!has_ended) break;
     last_progress_ = Clock::now();
   }
   return {};
 }
 
-Result<bool> OwnTasks::wait_for(const TaskId& id) {
+Result<bool> OwnTasks::wait_for(const TaskId& id, Recorder& recorder) {
   while (Clock::now() - last_progress_ < target_.patience() && !is_interrupted()) {
-    const auto shown = target_.call_patiently(
-        client::Verb::get, "/tasks/" + id.to_string() + "?wait=1", std::chrono::seconds(1));
+    const auto shown =
+        get("/tasks/" + id.to_string() + "?wait=1", recorder, std::chrono::seconds(1));
     if (!shown && shown.error().code == Code::not_found) return true;
     VCP_TRY(shown);
     const auto failure = failure_of(*shown, std::nullopt);
@@ -67,7 +84,7 @@ Result<> OwnTasks::read(std::span<const Submitted> tasks, Recorder& recorder, bo
     std::string path = "/tasks?ids=";
     for (const Submitted& task : tasks) path += task.id.to_string() + ',';
     path.pop_back();
-    VCP_TRY_ASSIGN(const json::Value page, target_.call_patiently(client::Verb::get, path));
+    VCP_TRY_ASSIGN(const json::Value page, get(path, recorder));
     const auto items = page.find("items");
     if (!items) return fail(Code::malformed, "the server's list of tasks has no items");
     // The list keeps the order of the ids, and leaves out those that it does not know.

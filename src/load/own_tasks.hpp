@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "recorder.hpp"
@@ -39,8 +40,10 @@ class OwnTasks {
   };
 
   Result<> follow(Recorder& recorder);
-  Result<> wait_for_samples();
-  Result<bool> wait_for(const TaskId& id);
+  Result<json::Value> get(const std::string& path, Recorder& recorder,
+                          std::chrono::seconds wait = {});
+  Result<> wait_for_samples(Recorder& recorder);
+  Result<bool> wait_for(const TaskId& id, Recorder& recorder);
   Result<> read_all(Recorder& recorder, bool is_last_look);
   Result<> read(std::span<const Submitted> tasks, Recorder& recorder, bool is_last_look);
   void settle(const Submitted& task, const json::Value& shown, Recorder& recorder,

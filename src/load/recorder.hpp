@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "histogram.hpp"
+#include "outages.hpp"
 #include "responses.hpp"
 #include "schedule.hpp"
 
@@ -61,6 +62,9 @@ class Recorder {
   /// Returns the first explanation of each failure that has one.
   [[nodiscard]] const std::map<std::string, std::string>& examples() const { return examples_; }
 
+  [[nodiscard]] Outages& outages() { return outages_; }
+  [[nodiscard]] const Outages& outages() const { return outages_; }
+
   /// Returns the longest time in which requests waited and none was answered, if it reaches a
   /// second.
   [[nodiscard]] std::optional<std::chrono::nanoseconds> longest_stall() const;
@@ -92,6 +96,7 @@ class Recorder {
   std::map<std::string, std::uint64_t> failures_;
   std::uint64_t failure_count_ = 0;
   std::map<std::string, std::string> examples_;
+  Outages outages_;
   std::chrono::nanoseconds stall_{0};
   std::chrono::nanoseconds length_ = std::chrono::milliseconds(10);
   std::vector<Interval> intervals_;

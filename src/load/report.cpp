@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <utility>
 
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/plain_text.hpp"
@@ -64,6 +65,16 @@ void write_intervals(json::Writer& json, const Recorder& recorder) {
   json.end_array();
 }
 
+void write_outages(json::Writer& json, const Recorder& recorder) {
+  json.begin_array();
+  for (const Outage& outage : recorder.outages().all()) {
+    json.begin_object().member("start_seconds", seconds_of(outage.start - recorder.start()));
+    json.member("seconds", seconds_of(outage.end - outage.start)).member("ended", outage.has_ended);
+    json.member("reason", outage.reason).member("held_back", outage.held_back()).end_object();
+  }
+  json.end_array();
+}
+
 void write_recorder(json::Writer& json, const Recorder& recorder) {
   json.begin_object().member("name", recorder.name());
   json.member("count", recorder.count()).member("seconds", seconds_of(recorder.elapsed()));
@@ -73,6 +84,8 @@ void write_recorder(json::Writer& json, const Recorder& recorder) {
   write_latency(json, recorder.latency());
   json.member("interval_seconds", seconds_of(recorder.interval_length())).key("intervals");
   write_intervals(json, recorder);
+  json.key("outages");
+  write_outages(json, recorder);
   json.end_object();
 }
 
@@ -100,6 +113,23 @@ std::string to_text(const Run& run) {
     text += fmt::format("{:<12}{}\n", each.passed() ? "passed" : "MISSED", each.describe());
   }
   return text;
+}
+
+std::vector<std::string> describe_outages(const Recorder& recorder) {
+  std::vector<std::string> sentences;
+  for (const Outage& outage : recorder.outages().all()) {
+    const std::string length =
+        outage.has_ended ? "for " + time_text(outage.end - outage.start) : "to the end";
+    std::string text =
+        fmt::format("an outage from {:.1f} s {} ({})", seconds_of(outage.start - recorder.start()),
+                    length, outage.reason);
+    if (outage.held_back() > 0) {
+      text += fmt::format("; --max-failures counts the requests that it held back: {}",
+                          outage.held_back());
+    }
+    sentences.push_back(std::move(text));
+  }
+  return sentences;
 }
 
 std::string to_json(const Run& run) {

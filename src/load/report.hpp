@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "verdict.hpp"
 
@@ -9,6 +10,9 @@ namespace vcp::load {
 
 /// Returns a paragraph for each kind of request, and a line for each threshold.
 [[nodiscard]] std::string to_text(const Run& run);
+
+/// Returns a sentence about each outage that these requests have met.
+[[nodiscard]] std::vector<std::string> describe_outages(const Recorder& recorder);
 
 /// Returns all figures. docs/operating/load-tests.md names the members.
 [[nodiscard]] std::string to_json(const Run& run);

@@ -11,6 +11,7 @@
 
 #include "batch.hpp"
 #include "driver.hpp"
+#include "interruption.hpp"
 #include "own_tasks.hpp"
 #include "task_template.hpp"
 #include "vcp/base/try.hpp"
@@ -19,6 +20,7 @@ namespace vcp::load {
 namespace {
 
 constexpr std::string_view kJson = "application/json";
+constexpr const char* kRegister = "register";
 constexpr std::size_t kConnections = 64;
 
 // --- Sending
@@ -42,6 +44,7 @@ Plan plan_of(std::string name, const Request& request, const Volume& volume, uns
 /// Runs drivers or batches that have been started, and notes the processor time that they take.
 template <class Sender>
 Result<> measure(const Trial& trial, const std::list<Sender>& senders) {
+  if (trial.workload.cleans_up) note_leftovers(trial.footprint.describe());
   const std::clock_t before = std::clock();
   trial.target.run();
   trial.run.cpu =
@@ -53,11 +56,15 @@ Result<> measure(const Trial& trial, const std::list<Sender>& senders) {
 Result<> run_plans(const Trial& trial, std::initializer_list<Plan> plans) {
   std::list<Driver> drivers;
   for (const Plan& plan : plans) VCP_TRY(drivers.emplace_back(trial.target, plan).connect());
-  for (Driver& driver : drivers) driver.start();
+  for (Driver& driver : drivers) {
+    driver.start();
+    // The number is known only afterwards, but a signal that ends the run must mention the nodes.
+    if (driver.recorder().name() == kRegister) trial.footprint.nodes = 1;
+  }
   Result<> ended = measure(trial, drivers);
   for (const Driver& driver : drivers) {
     trial.run.recorders.push_back(driver.recorder());
-    if (driver.recorder().name() == "register") trial.footprint.nodes = driver.numbers_used();
+    if (driver.recorder().name() == kRegister) trial.footprint.nodes = driver.numbers_used();
   }
   return ended;
 }
@@ -94,8 +101,8 @@ Plan registrations(const Trial& trial, const Volume& volume) {
                   R"("capabilities":{{"bandwidth_mbps":100,"cpu_cores":4,"memory_gb":8,)"
                   R"("gpu_available":false}},"slots":4}})",
                   trial.footprint.node_name());
-  return plan_of("register", trial.target.request("POST", "/api/v1/nodes", kJson, body), volume,
-                 201, containing("node_id"));
+  return plan_of(kRegister, trial.target.request("POST", "/api/v1/nodes", kJson, body), volume, 201,
+                 containing("node_id"));
 }
 
 Result<> run_register(const Trial& trial) {

@@ -5,7 +5,6 @@
 #include <thread>
 #include <utility>
 
-#include "interruption.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/blocking.hpp"
 
@@ -51,11 +50,12 @@ Result<json::Value> Target::call(client::Request request, std::chrono::seconds w
 }
 
 Result<json::Value> Target::call_patiently(client::Verb verb, const std::string& target,
-                                           std::chrono::seconds wait) {
+                                           std::chrono::seconds wait, const OnSetback& on_setback) {
   const Moment deadline = Clock::now() + patience();
   while (true) {
     auto body = call({.verb = verb, .target = target}, wait);
-    if (body || !client::is_transient(body.error().code) || is_interrupted()) return body;
+    if (body || !client::is_transient(body.error().code)) return body;
+    if (on_setback && !on_setback(body.error())) return body;
     const auto pause = std::max(api_->asked_pause(), std::chrono::milliseconds(100));
     if (Clock::now() + pause > deadline) return body;
     std::this_thread::sleep_for(pause);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +18,9 @@ namespace vcp::load {
 /// The server under load, and a bearer's way to it. One thread.
 class Target {
  public:
+  /// Hears of a failure that may pass, and returns whether to try again.
+  using OnSetback = std::function<bool(const Error& error)>;
+
   /// Finds the server's address or, among several servers, the leader's; blocks.
   [[nodiscard]] static Result<std::unique_ptr<Target>> open(
       const client::SessionOptions& options, std::optional<std::chrono::seconds> timeout);
@@ -48,7 +52,8 @@ class Target {
 
   /// Does the same, but outlasts a restart, or a rate limit that the load has used up.
   [[nodiscard]] Result<json::Value> call_patiently(client::Verb verb, const std::string& target,
-                                                   std::chrono::seconds wait = {});
+                                                   std::chrono::seconds wait = {},
+                                                   const OnSetback& on_setback = {});
 
  private:
   Target() = default;

@@ -19,6 +19,18 @@ double length_of(std::string_view unit) {
   return unit == "m" ? 60e6 : 0;
 }
 
+/// Returns the number or the percentage of requests that failed, or that an outage held back.
+double failures_of(const Recorder& recorder, Unit unit) {
+  std::uint64_t failures = recorder.failure_count();
+  std::uint64_t total = recorder.total();
+  for (const Outage& outage : recorder.outages().all()) {
+    failures += outage.held_back();
+    total += outage.omitted;
+  }
+  if (unit == Unit::count) return static_cast<double>(failures);
+  return 100 * static_cast<double>(failures) / static_cast<double>(total);
+}
+
 }  // namespace
 
 Result<Threshold> Threshold::parse(const Metric& metric, std::string_view text) {
@@ -45,9 +57,7 @@ Result<Threshold> Threshold::parse(const Metric& metric, std::string_view text) 
 
 std::optional<double> Threshold::measure(const Recorder& recorder) const {
   if (recorder.total() == 0) return std::nullopt;
-  const auto failures = static_cast<double>(recorder.failure_count());
-  if (unit == Unit::count) return failures;
-  if (unit == Unit::percent) return 100 * failures / static_cast<double>(recorder.total());
+  if (metric.unit == Unit::count) return failures_of(recorder, unit);
   if (unit == Unit::per_second) return recorder.rate();
   if (recorder.count() == 0) return std::nullopt;
   return microseconds(recorder.corrected_percentile(metric.percentile));

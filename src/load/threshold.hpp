@@ -31,7 +31,8 @@ inline constexpr auto kMetrics = std::to_array<Metric>({
     {"max-latency", "threshold for the slowest request", Unit::microseconds},
     {"min-rate", "threshold for the successes per second", Unit::per_second},
     {"max-failures",
-     "threshold for failures, such as 10 or 0.5%; without it, any failure fails the run",
+     "threshold for failures and for requests that an outage held back, such as 10 or 0.5%; "
+     "without it, any failure fails the run",
      Unit::count},
 });
 

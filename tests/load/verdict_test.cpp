@@ -53,6 +53,18 @@ TEST(Verdict, OnlyAThresholdOnFailuresAllowsAny) {
   EXPECT_EQ(verdict_with(recorder, "max-failures", "1.9%"), Exit::threshold_missed);
 }
 
+TEST(Verdict, OnlyAThresholdOnFailuresCountsWhatAnOutageHeldBack) {
+  Recorder recorder = successes(98);
+  recorder.outages().note_absence(Moment(), Moment(), "refused");
+  recorder.outages().note_presence(Moment(1ms), /*omitted=*/2);
+  recorder.outages().note_success(Moment(), Moment(1ms));
+  EXPECT_EQ(verdict_with(recorder, "max-p99", "1s"), Exit::passed);
+  EXPECT_EQ(verdict_with(recorder, "max-failures", "3"), Exit::passed);
+  EXPECT_EQ(verdict_with(recorder, "max-failures", "2"), Exit::threshold_missed);
+  EXPECT_EQ(verdict_with(recorder, "max-failures", "3%"), Exit::passed);
+  EXPECT_EQ(verdict_with(recorder, "max-failures", "2.9%"), Exit::threshold_missed);
+}
+
 TEST(Verdict, NoThresholdAllowsAWrongOutput) {
   Recorder recorder = successes(99);
   recorder.failed(kWrongOutput);

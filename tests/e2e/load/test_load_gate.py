@@ -5,6 +5,7 @@ import json
 import signal
 import socket
 import subprocess
+import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -51,6 +52,10 @@ def outcome() -> tuple[int, dict[str, int]]:
     """Returns the successes and failures of the last kind of request."""
     kind = report()["requests"][-1]
     return kind["count"], kind["failures"]
+
+
+def outages(kind: int = -1) -> Any:
+    return report()["requests"][kind]["outages"]
 
 
 def failed_cases() -> set[str]:
@@ -129,6 +134,80 @@ def test_a_silent_server_ends_the_run(server: Daemon, scenario: str) -> None:
         load = Load(server, f"{scenario} --count 500 --task task.json --timeout 1", url_of(frozen))
         assert "stopped answering" in load.ends(1)
     assert sum(outcome()[1].values()) == 500
+    [outage] = outages()
+    assert outage["seconds"] >= 1 and not outage["ended"]
+
+
+@pytest.mark.clock
+@pytest.mark.parametrize(("threshold", "status"), [("--max-failures 0", 3), ("--min-rate 0.1", 0)])
+def test_what_an_outage_held_back_fails_only_under_max_failures(
+        start_daemon: Start, threshold: str, status: int) -> None:
+    daemon = start_daemon()
+    load = Load(daemon, f"steady --rate 1 --count 4 --connections 2 {threshold}")
+    eventually(lambda: daemon.admin.items("tasks"), "the first task")
+    daemon.terminate()  # Unlike a crash, this lets the first response out.
+    time.sleep(2.2)
+    daemon.start()
+
+    assert "submit: an outage from" in load.ends(status)
+    [outage] = outages()
+    assert outcome() == (4, {}) and outage["ended"] and outage["held_back"] >= 2
+    assert "cannot connect" in outage["reason"]
+    assert "an outage from" in Path("load.xml").read_text()
+
+
+@pytest.mark.clock
+@pytest.mark.parametrize("scenario", ["submit", "mixed", "latency"])
+def test_a_closed_loop_counts_the_time_that_it_lost(mesh: Daemon, scenario: str) -> None:
+    load = Load(mesh, f"{scenario} --seconds 4 --connections 2 --max-failures 10%")
+    eventually(lambda: ok(mesh.admin.get("cluster/stats"))["total_tasks"], "the first task")
+    mesh.kill()
+    time.sleep(1)
+    mesh.start()
+    load.ends(3)
+    assert all(kind["outages"][-1]["held_back"] > 2 for kind in report()["requests"])
+
+
+def test_an_outage_is_reported_if_the_server_never_returns(start_daemon: Start) -> None:
+    daemon = start_daemon()
+    load = Load(daemon, "steady --rate 50 --count 999 --connections 2 --timeout 2 --max-failures 0")
+    eventually(lambda: daemon.admin.items("tasks"), "the first task")
+    daemon.kill()
+    assert "to the end" in load.ends(3)
+    count, failures = outcome()
+    assert count + sum(failures.values()) == 999
+    assert [(outage["ended"], outage["held_back"]) for outage in outages()] == [(False, 0)]
+
+
+def test_a_batch_that_breaks_off_has_an_outage(server: Daemon) -> None:
+    Path("task.json").write_text("{}")
+    with Listener(lambda client: (client.recv(1), client.close())) as dying:
+        Load(server, "batch --count 9 --task task.json --max-failures 0", url_of(dying)).ends(3)
+    assert outcome() == (0, {"no answer": 9})
+    assert "the connection was lost" in outages()[0]["reason"]
+
+
+@pytest.mark.parametrize(("threshold", "status"), [("--max-failures 0", 3), ("", 0)])
+def test_an_outage_while_tasks_run_is_reported(start_daemon: Start, threshold: str,
+                                               status: int) -> None:
+    daemon = start_daemon()
+    FakeNode(daemon, "idle")
+    load = Load(daemon, f"e2e --count 3 {threshold}")
+    eventually(lambda: len(daemon.admin.items("tasks")) == 3, "the tasks")
+    daemon.args += ["--local-slots", "1"]
+    daemon.terminate()  # Unlike a crash, this lets the batch's response out.
+    time.sleep(1)
+    daemon.start()
+    assert "end to end: an outage from" in load.ends(status)
+    assert outcome() == (3, {}) and outages(0) == [] and outages()[0]["ended"]
+
+
+def test_an_idle_connection_that_the_server_closes_is_no_outage(start_daemon: Start) -> None:
+    daemon = start_daemon(args=["--local-slots", "1", "--idle-timeout-ms", "300"])
+    eventually(lambda: ok(daemon.admin.get("cluster/stats"))["healthy_nodes"], "the local node")
+    Load(daemon, "steady --rate 1 --count 3 --connections 2 --check-results "
+                 "--max-failures 0").ends(0)
+    assert outages(0) == outages(1) == []
 
 
 def test_a_stall_counts_for_the_requests_that_it_kept_from_being_sent(server: Daemon) -> None:
@@ -243,6 +322,60 @@ def test_cleanup_removes_only_what_the_run_made_even_after_a_signal(start_daemon
         load.signal(signal.SIGTERM)
         load.ends(-signal.SIGTERM)
         assert report()["errors"] == ["interrupted"] and contents() == before
+
+
+@pytest.mark.clock
+def test_signals_within_a_second_count_as_one(start_daemon: Start) -> None:
+    daemon = start_daemon()
+    load = Load(daemon, "steady --rate 50 --seconds 100 --cleanup")
+    eventually(lambda: daemon.admin.items("tasks"), "the first task")
+    daemon.signal(signal.SIGSTOP)  # The run must still be under way when the others arrive.
+    for number in (signal.SIGTERM, signal.SIGTERM, signal.SIGHUP):
+        load.signal(number)
+        eventually(lambda: "stopping" in load.log(), "the notice")
+    daemon.signal(signal.SIGCONT)
+    load.ends(-signal.SIGTERM)
+    assert report()["errors"] == ["interrupted"] and daemon.admin.items("tasks") == []
+
+
+def test_a_first_signal_lets_a_cleanup_finish(server: Daemon) -> None:
+    removals: list[bytes] = []
+    is_signalled = threading.Event()
+
+    def serve(client: socket.socket) -> None:
+        while request := client.recv(65536):
+            if request.startswith(b"DELETE"):
+                removals.append(request)
+                is_signalled.wait()
+                client.sendall(b"HTTP/1.1 204 No Content\r\n\r\n")
+            else:
+                client.sendall(b'HTTP/1.1 201 Created\r\nContent-Length: 9\r\n\r\n"node_id"')
+
+    with Listener(serve) as slow:
+        load = Load(server, "register --count 3 --connections 1 --cleanup", url_of(slow))
+        eventually(lambda: removals, "the cleanup")
+        load.signal(signal.SIGTERM)
+        eventually(lambda: "stopping" in load.log(), "the notice")
+        is_signalled.set()
+        load.ends(-signal.SIGTERM)
+    assert report()["errors"] == ["interrupted"] and len(removals) == 3
+
+
+def test_a_later_signal_ends_the_run_and_says_what_is_left(start_daemon: Start) -> None:
+    daemon = start_daemon()
+    with Freezer(daemon.port) as relay:
+        load = Load(daemon, "mixed --rate 50 --seconds 99 --connections 2 --cleanup", url_of(relay))
+        [task, *_] = eventually(lambda: daemon.admin.items("tasks"), "the first task")
+        relay.freeze()
+        load.signal(signal.SIGTERM)
+        eventually(lambda: "stopping" in load.log(), "the notice")
+        time.sleep(1.1)
+        load.signal(signal.SIGTERM)
+        assert load.wait() == -signal.SIGTERM
+    run_id = task["tags"]["vcp-load"]
+    assert load.stderr().decode().endswith(
+        f"without writing the reports; the tasks have the tag vcp-load={run_id}; "
+        f"the module is {task['module_id']}; the nodes' names contain {run_id}\n")
 
 
 def test_the_meshs_own_authority_and_the_login(make_daemon: Start, programs: Programs) -> None:
