@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <iosfwd>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,6 +40,7 @@ using SettingValues = std::map<std::string, std::vector<std::string>>;
 struct UnusedSettings {
   SettingValues overridden;                    ///< a flag or a variable took precedence
   std::map<std::string, std::string> invalid;  ///< the error message for each key
+  std::set<std::string> empty_tables;  ///< of options that take JSON, for which they may mean {}
 };
 
 /// Sets each option of `app` from the first source below that provides it. Options that no source

@@ -145,14 +145,20 @@ void warn_of_dropped_keys(const CLI::Option& flag, const std::vector<std::string
 }
 
 /// Sets the options that no flag has set, and returns the parameters.
-Result<FreeTable> read_sweep_file(Session& session, CLI::App& app, const std::string& path,
+Result<FreeTable> read_sweep_file(Session& session, CLI::App& app, SweepArguments& arguments,
                                   WaitOptions& waiting) {
   waiting = {};  // Those from flags are in effect already.
   UnusedSettings unused;
-  auto parameters = read_settings_file(app, path, "parameters", {"inputs", "verify"}, &unused);
+  auto parameters =
+      read_settings_file(app, arguments.file, "parameters", {"inputs", "verify"}, &unused);
   for (const std::string name : {"env", "label", "tag"}) {
     warn_of_dropped_keys(*app.get_option("--" + name), unused.overridden[name]);
   }
+  // A heading whose lines are all commented out must not displace another input.
+  Submission& pattern = arguments.pattern;
+  const bool has_input =
+      !pattern.input.empty() || !pattern.inputs.empty() || !arguments.folder.empty();
+  if (!has_input && unused.empty_tables.contains("inputs")) pattern.inputs = "{}";
   if (parameters) apply_wait_options(session, waiting);
   return parameters;
 }
@@ -162,7 +168,7 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments, Wai
   SweepPaths paths(app, is_module ? std::string() : arguments.file);
   Result<FreeTable> parameters;
   if (!is_module) {
-    parameters = read_sweep_file(session, app, arguments.file, waiting);
+    parameters = read_sweep_file(session, app, arguments, waiting);
   } else if (arguments.pattern.module.empty()) {
     arguments.pattern.module = arguments.file;
   } else {

@@ -172,6 +172,10 @@ class SettingsFile {
     VCP_TRY(check_hides_no_setting(node, name));
 
     const bool is_json = !node.is_value() && takes_json(name);
+    if (is_json && node.is_table() && node.as_table()->empty()) {
+      unused_.empty_tables.insert(name);
+      return {};
+    }
     VCP_TRY_ASSIGN(Texts values,
                    is_json ? read_json(node, subject) : read_values(node, *option, subject));
     if (values.empty()) return {};

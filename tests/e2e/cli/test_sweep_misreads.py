@@ -293,3 +293,19 @@ def test_replicates_that_only_the_clock_could_tell_apart(sweep: Sweep, job: Path
         assert "will be equal" not in told and "returned the same result" in told
     (job / "p.wat").write_text(modules.clock_and_random())
     assert sweep(counted)[1] == ""
+
+
+@pytest.mark.parametrize(("settings", "flags", "given"), [
+    ('input_folder = "data"\n[inputs]\n# rate = 0.1', [], "one"),
+    ('input_folder = "data"\ninputs = {}', [], "one"),
+    ('input = "data/a.txt"\n[inputs]\n[verify]\n[env]', [], "one"),
+    ("[inputs]", ["--input", "job/data/a.txt"], "one"),
+    ("[inputs]", ["--input-folder", "job/data"], "one"),
+    ("[inputs]", ["--inputs", "7"], "7"),
+    ("[inputs]", [], "{}"),
+    ('input_folder = "data"\ninputs = "{}"', [], "{}")])
+def test_an_empty_table_displaces_no_input(sweep: Sweep, job: Path, settings: str,
+                                           flags: list[str], given: str) -> None:
+    (job / "data").mkdir()
+    (job / "data" / "a.txt").write_text("one")
+    assert sweep(settings, *flags)[0].strip() == given
