@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Two coordinators that share a database, and two nodes. `scripts/compose up` makes the packages that
 # the images install, and starts all of it; see docs/operating/postgresql.md.
+# A copy of this file needs .env beside it, or `-p ambient-vcp`, to use the same volumes.
 # Only one service names each image, because concurrent builds of one tag fail.
 
 x-vcpd: &vcpd
@@ -11,6 +12,7 @@ x-vcpd: &vcpd
 x-coordinator: &coordinator
   <<: *vcpd
   restart: unless-stopped # it exits if the database is away when it starts
+  stop_grace_period: 60s # a stop waits for drain_timeout_ms
   depends_on:
     database: {condition: service_healthy}
     log-key: {condition: service_completed_successfully}
@@ -25,6 +27,7 @@ x-node: &node
     context: ../../build/release
     dockerfile: ../../deploy/containers/vcp-node.Dockerfile
   restart: unless-stopped
+  stop_grace_period: 60s # a stop waits for grace_sec
   depends_on:
     join-token: {condition: service_completed_successfully}
 

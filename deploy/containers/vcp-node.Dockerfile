@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # A node, from its package:
 #   docker build -f deploy/containers/vcp-node.Dockerfile -t vcp-node build/release
+# An image cannot ask for the time that it needs to stop, so give it when you start one:
+#   docker run --stop-timeout 60 ... vcp-node
 FROM debian:12-slim
 COPY vcp-node_*.deb /tmp/
 RUN apt-get update \

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The coordinator, from its packages:
 #   docker build -f deploy/containers/vcpd.Dockerfile -t vcpd build/release
+# An image cannot ask for the time that it needs to stop, so give it when you start one:
+#   docker run --stop-timeout 60 ... vcpd
 FROM debian:12-slim
 COPY vcpd_*.deb vcp_*.deb /tmp/
 RUN apt-get update \

@@ -11,13 +11,14 @@ set(quick circuits demand fl_nodes fl_training invitations manual model_clients 
 set(slow bucket_content client_failover clients cmake compiled_circuits database_faults docs_examples functions
          monitoring page_history page_operator page_retry page_submitter page_trust page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
-         snapshot startup_matrix tab tab_node tab_replay tab_stretches timeouts wheel witnesses_takeover
+         snapshot startup_matrix tab tab_node tab_outages tab_replay tab_stretches timeouts wheel
+         witnesses_takeover
          direct export_crate pool pool_comparison pool_differences pool_upgrade python_doubt s3_client
          fl_client flower secure_guards secure_jobs secure_takeover
          webhook_delivery webhook_guard webhook_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
-set(needs_postgresql authority_shared bucket_content
+set(needs_postgresql authority_shared bucket_content damaged_copies
                      client_failover database_faults database_settings lost_commits monitoring
                      outages ownership secure_takeover service startup_matrix stopping takeover
                      webhook_takeover witnesses_takeover)
@@ -26,7 +27,7 @@ set(lifetimes abandoned_waits blobs modules stopping takeover waiting webhook_de
 # These read the manual, or other files that no program contains. The others need not run again when
 # only such a file has changed.
 set(manual cmake contract inputs installed load_gate manual manual_runner manual_slow monitoring
-           other_systems quickstart reference scripts wheel)
+           other_systems quickstart reference scripts stop_times wheel)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd invited_services manual_operations)
 # These have their own step in scripts/test --long, and no ctest entry.

@@ -279,8 +279,9 @@ class Joining {
   bool is_in_doubt_ = false;  ///< the coordinator may have registered the node without saying so
 };
 
-Result<> start_service(const Installation& installation, const Service& service) {
-  VCP_TRY(service.install());
+Result<> start_service(const Installation& installation, const Service& service,
+                       const Settings& settings) {
+  VCP_TRY(service.install(std::chrono::seconds(settings.grace_sec)));
   std::cout << "It runs as the " << (installation.is_system() ? "system" : "user")
             << " service vcp-node.\n";
   if (!service.keep_running_after_logout()) {
@@ -336,7 +337,7 @@ Result<> join_mesh(CLI::App& app, Settings& settings, bool as_service,
   if (has_service) VCP_TRY(service.stop());
   VCP_TRY(installation.forget_copied_settings());
   if (as_service) {
-    VCP_TRY(start_service(installation, service));
+    VCP_TRY(start_service(installation, service, settings));
     print_next_steps(installation);
     return {};
   }

@@ -13,6 +13,7 @@
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/node_defaults.hpp"
 
 namespace vcp::node {
 
@@ -30,6 +31,9 @@ constexpr std::string_view kSpecialInUnits = "\"'\\$%*?[";
 constexpr std::string_view kPackagedStart =
     "ExecStart=/usr/bin/vcp-node --config /etc/vcp/vcp-node.toml";
 constexpr std::string_view kPackagedEnvironment = "Environment=VCP_TOKEN_FILE=%d/node.token";
+
+/// The line of the packaged unit that suits the default grace period.
+constexpr std::string_view kPackagedStop = "TimeoutStopSec=60";
 
 /// The packaged unit needs privileges from this line on, so a user's unit ends differently.
 constexpr std::string_view kPrivilegedPart = "# The token for the first registration";
@@ -120,13 +124,13 @@ Result<> Service::check_can_install() const {
                     "sudo in front of the line to install a system service");
 }
 
-Result<> Service::install() const {
+Result<> Service::install(std::chrono::seconds grace) const {
   // A proxy's address may hold a password, and anyone can read a unit.
   if (const std::string proxies = proxy_variables(); !proxies.empty()) {
     VCP_TRY(replace_file(installation_.environment_file(), proxies));
   }
   VCP_TRY(make_directory(unit_file_.parent_path()));
-  VCP_TRY(installation_.write(unit_file_, unit()));
+  VCP_TRY(installation_.write(unit_file_, unit(grace)));
   VCP_TRY(systemctl({"daemon-reload"}));
   VCP_TRY(systemctl({"enable", kUnitName}));
   if (systemctl({"start", kUnitName})) return {};
@@ -172,12 +176,16 @@ std::string Service::start_line() const {
 }
 
 /// Derives the unit from the packaged one, so that both restart and confine a node in the same way.
-std::string Service::unit() const {
+std::string Service::unit(std::chrono::seconds grace) const {
   std::string unit(embedded_units().front().content);
   const std::string environment = "EnvironmentFile=-" + installation_.environment_file().string();
   const std::string token = (installation_.folder() / "node.token").string();
   replace_in_unit(unit, "Documentation=man:vcp-node(8)\n", "");
   replace_in_unit(unit, "/etc/vcp/node.token", token);
+  if (grace > node_defaults::kGrace) {
+    const std::chrono::seconds timeout = grace + 2 * node_defaults::kHandOverTime;
+    replace_in_unit(unit, kPackagedStop, "TimeoutStopSec=" + std::to_string(timeout.count()));
+  }
   if (!installation_.is_system()) {
     replace_in_unit(unit, kPackagedStart, start_line());
     return unit.substr(0, unit.find(kPrivilegedPart)) + environment + std::string(kUserPart);

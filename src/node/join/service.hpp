@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <initializer_list>
 #include <string>
@@ -23,8 +24,8 @@ class Service {
   /// Fails if systemd cannot be reached, or if the unit's name belongs to another node.
   [[nodiscard]] Result<> check_can_install() const;
 
-  /// Writes the unit, enables it and starts it.
-  [[nodiscard]] Result<> install() const;
+  /// Writes the unit, enables it and starts it. `grace` is the node's own setting.
+  [[nodiscard]] Result<> install(std::chrono::seconds grace) const;
 
   /// Makes a user's service run while the user is logged out. Returns false if that is not allowed.
   [[nodiscard]] bool keep_running_after_logout() const;
@@ -41,7 +42,7 @@ class Service {
  private:
   [[nodiscard]] Result<> systemctl(std::initializer_list<std::string_view> arguments) const;
   [[nodiscard]] std::string start_line() const;
-  [[nodiscard]] std::string unit() const;
+  [[nodiscard]] std::string unit(std::chrono::seconds grace) const;
 
   const Installation& installation_;
   std::filesystem::path unit_file_;  ///< empty if the user has no home directory

@@ -66,7 +66,8 @@ def test_three_commands_make_a_mesh_of_two_machines(coordinator: Machine, garage
     garage.wait_until("sudo vcp-node status | grep '^default  *1 '")
 
     assert "put sudo in front" in garage.run(f"! {line} 2>&1")
-    assert "already the node garage" in garage.run(f"sudo {line} --threads 1")
+    assert "already the node garage" in garage.run(f"sudo {line} --threads 1 --grace-sec 100")
+    assert garage.unit("vcp-node", "TimeoutStopUSec") == "2min"
     assert json.loads(coordinator.run("vcp nodes show garage --json"))["threads"] == 1
 
     coordinator.run("vcp nodes rm garage")
