@@ -537,6 +537,6 @@ class AsyncMesh:
 
         The request is retried while the coordinator is unreachable. A POST gets an Idempotency-Key
         unless it has one, or uploads a blob, a module or a model update, which are already
-        idempotent.
+        idempotent. Content from an iterator is sent only once.
         """
         return await self._api.request(method, path, **options)

@@ -16,7 +16,7 @@ from typing import Any
 
 import httpx
 
-from ..base.errors import CLOSED, FORKED, ApiError, MeshError, Unreachable
+from ..base.errors import CLOSED, FORKED, ApiError, MeshError, Unreachable, logger
 from .connection import find_connection
 from .early_response import is_direct, send_listening
 from .failover import NETWORK_ERRORS, Coordinators, ResumedBody, WatchedBody
@@ -30,7 +30,8 @@ LATER = (10.0,) * 30  # only after a first response, so that a wrong address fai
 # The delays with several coordinators. A failover may take ten seconds and should be noticed soon.
 SOON_OF_SEVERAL = (0.1, 0.3, 1.0, *(2.0,) * 9)
 LATER_OF_SEVERAL = (2.0,) * 150
-LONGEST_RETRY_AFTER = 60.0  # Some proxies ask for an hour during a restart of seconds.
+LONGEST_RETRY_AFTER = 60.0
+LONGEST_OUTAGE_PAUSE = 5.0  # Some proxies ask for an hour during a restart of seconds.
 # A coordinator forgets an Idempotency-Key after a day, and would then run a submission twice.
 LONGEST_KEEP_TRYING = 12 * 3600
 # These uploads are idempotent without an Idempotency-Key, because their content identifies them.
@@ -39,6 +40,7 @@ UPLOAD = re.compile(r"/(blobs|modules|fl/jobs/[^/]+/rounds/[^/]+/updates)")
 LONG_BODY_BYTES = 1 << 20  # The server may refuse such a body before it has been sent in full.
 BROKEN = (httpx.WriteError, httpx.ReadError, httpx.RemoteProtocolError, ssl.SSLError)
 TOO_LARGE = "a proxy in front of the coordinator refuses requests of this size"
+SPENT = "the request has failed, and cannot be repeated because its content is an iterator"
 NO_TOKEN = "; pass token=, set VCP_TOKEN or VCP_TOKEN_FILE, or run vcp login for this server"
 
 
@@ -49,6 +51,20 @@ class _Failure:
     why: str
     wait: float = 0.0  # seconds, from Retry-After
     leads: bool = False  # This coordinator is the leader, so retry it later.
+
+
+class _SingleUse:
+    """A body that can be read only once. A retry would silently send just what is left of it."""
+
+    def __init__(self, parts: AsyncIterator[bytes]) -> None:
+        self._parts = parts
+        self._has_begun = False
+
+    def __aiter__(self) -> AsyncIterator[bytes]:
+        if self._has_begun:
+            raise Unreachable(SPENT)
+        self._has_begun = True
+        return aiter(self._parts)
 
 
 class Api:
@@ -72,7 +88,8 @@ class Api:
         self._several = len(self._coordinators.urls) > 1
         headers = {"Authorization": f"Bearer {connection.token}"} if connection.token else None
         self._http = QuietClient(headers=headers, verify=context, timeout=60)
-        self._met = False
+        self._has_answered = False  # A coordinator has responded, if only that it is busy.
+        self._met = False  # A coordinator has served a request.
         self._pid = os.getpid()
 
     @property
@@ -128,6 +145,8 @@ class Api:
             options["headers"] = headers = httpx.Headers(options.get("headers"))
             if "Idempotency-Key" not in headers:
                 headers.update(once())
+        if isinstance(options.get("content"), AsyncIterator):
+            options["content"] = _SingleUse(options["content"])
 
         async def send() -> httpx.Response:
             return await self._send(method, base + path, options, read=read, endless=endless)
@@ -163,10 +182,11 @@ class Api:
                     break
                 self._coordinators.turn_from(server)
             pauses = soon + later if self._met else soon
+            summary = "; ".join(f"no answer from {url}: {why}" for url, why in reasons.items())
             if rounds >= len(pauses) and not (endless and self._met) and time.monotonic() >= until:
-                raise Unreachable(
-                    "; ".join(f"no answer from {url}: {why}" for url, why in reasons.items())
-                )
+                raise Unreachable(summary)
+            if rounds == len(pauses):
+                logger.warning("still waiting for the coordinator: %s", summary)
             await asyncio.sleep(max(wait, pauses[min(rounds, len(pauses) - 1)]))
             rounds += 1
 
@@ -185,7 +205,7 @@ class Api:
             if self._several and not read:
                 answer.stream = WatchedBody(answer, server, self._coordinators)
             if answer.is_success and not _has_type(answer, "text/html"):
-                self._met = True
+                self._has_answered = self._met = True
                 return answer
             async with aclosing(answer):
                 await answer.aread()
@@ -194,12 +214,18 @@ class Api:
         if asks_for_tls(answer):
             return _Failure(EXPECTS_TLS)
         problem = _problem(answer)
-        if answer.status_code == 413 and problem["error"] == "unknown":
+        status, is_own = answer.status_code, problem["error"] != "unknown"
+        if status == 413 and not is_own:
             raise ApiError({"status": 413, "error": "too_large", "detail": TOO_LARGE})
-        if answer.status_code in BUSY or self._is_from_proxy(answer, problem):
-            leads = answer.status_code == 429 and problem["error"] != "unknown"
-            return _Failure(problem["detail"], _retry_after(answer), leads)
-        self._met = True
+        # Without a body, the coordinator's response cannot be told from a proxy's.
+        is_foreign = not (is_own or status == 304 or request.method == "HEAD")
+        self._has_answered |= is_own
+        # At first contact, the same response more likely means that the address is wrong.
+        if is_foreign and self._has_answered and (status == 404 or status >= 500):
+            return _Failure(problem["detail"], min(_retry_after(answer), LONGEST_OUTAGE_PAUSE))
+        if status in BUSY or _has_type(answer, "text/html") or (is_foreign and self._several):
+            return _Failure(problem["detail"], _retry_after(answer), is_own and status == 429)
+        self._met |= not is_foreign
         if problem["error"] == "unauthenticated" and "Authorization" not in answer.request.headers:
             problem["detail"] += NO_TOKEN
         refusal = ApiError(problem)
@@ -216,12 +242,6 @@ class Api:
             if not (read and is_long and is_direct(request.url)):
                 raise
         return await send_listening(request, self._trust)
-
-    def _is_from_proxy(self, answer: httpx.Response, problem: dict[str, Any]) -> bool:
-        """Returns whether to retry because something other than the coordinator responded."""
-        has_no_body = answer.status_code == 304 or answer.request.method == "HEAD"
-        is_unknown = problem["error"] == "unknown" and not has_no_body
-        return _has_type(answer, "text/html") or (self._several and is_unknown)
 
 
 def _has_type(answer: httpx.Response, media_type: str) -> bool:
