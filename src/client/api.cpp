@@ -43,16 +43,24 @@ Error as_unreachable(Error error) {
 /// The reason why an attempt failed.
 struct Api::Failure {
   Error error;
-  bool is_api_error = false;  ///< whether the error came from the coordinator itself
+  Source source = Source::other;
   std::optional<std::chrono::seconds> retry_after = {};
 
   static Failure of(const Url& server, Result<Response> response) {
     if (!response) return {.error = std::move(response.error())};
-    const auto api_error = api_error_of(*response);
-    return {.error = api_error ? *api_error : foreign_response(server, *response),
-            .is_api_error = api_error.has_value(),
-            .retry_after = response->retry_after};
+    const auto retry_after = response->retry_after;
+    if (auto api_error = api_error_of(*response)) {
+      return {.error = std::move(*api_error),
+              .source = Source::coordinator,
+              .retry_after = retry_after};
+    }
+    const bool is_outage = response->status == 404 || response->status >= 500;
+    return {.error = foreign_response(server, *response),
+            .source = is_outage ? Source::outage : Source::other,
+            .retry_after = retry_after};
   }
+
+  [[nodiscard]] bool is_api_error() const { return source == Source::coordinator; }
 };
 
 /// State that is shared by all attempts of one call.
@@ -78,6 +86,15 @@ std::chrono::milliseconds Api::asked_pause() const {
   const auto left = retry_after_until_ - std::chrono::steady_clock::now();
   return std::max(std::chrono::ceil<std::chrono::milliseconds>(left),
                   std::chrono::milliseconds::zero());
+}
+
+std::chrono::milliseconds Api::coordinator_pause() const {
+  const bool is_own = retry_after_source_ == Source::coordinator;
+  return is_own ? asked_pause() : std::chrono::milliseconds::zero();
+}
+
+void Api::end_outage_pause() {
+  if (retry_after_source_ == Source::outage) retry_after_until_ = {};
 }
 
 Async<Result<Response>> Api::call(Request request) {
@@ -106,8 +123,15 @@ Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink
     auto response = co_await try_each_server(request, used_sink, progress);
     if (response) co_return std::move(*response);
     Failure& failure = response.error();
-    const auto retry_after = failure.retry_after;
-    if (retry_after) retry_after_until_ = std::chrono::steady_clock::now() + *retry_after;
+    auto retry_after = failure.retry_after;
+    if (retry_after) {
+      retry_after_until_ = std::chrono::steady_clock::now() + *retry_after;
+      retry_after_source_ = failure.source;
+    }
+    // Some proxies ask for minutes when a restart takes only seconds.
+    if (failure.source == Source::outage && retry_after > retries_.longest_retry_after) {
+      retry_after.reset();
+    }
     const bool again =
         attempt < retries_.attempts && is_transient(failure.error.code) && is_repeatable(request) &&
         !progress.sink_began &&
@@ -117,7 +141,7 @@ Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink
       if (request.verb == Verb::del && error.code == Code::not_found && progress.unanswered) {
         error.message += "; an earlier attempt got no response, and may have deleted it";
       }
-      const bool is_final = failure.is_api_error || progress.sink_refused;
+      const bool is_final = failure.is_api_error() || progress.sink_refused;
       co_return std::unexpected(is_final ? std::move(error) : as_unreachable(std::move(error)));
     }
     Timer timer(executor_, backoff.next(retry_after));
@@ -142,10 +166,10 @@ Async<std::expected<Response, Api::Failure>> Api::try_each_server(const Request&
         closed != http_.times_closed()) {
       co_return std::unexpected(std::move(failure));
     }
-    progress.unanswered = progress.unanswered || !failure.is_api_error;
+    progress.unanswered = progress.unanswered || !failure.is_api_error();
     if (is_transient(failure.error.code)) combined.error.code = Code::unavailable;
     if (asked > 1) combined.error.message += "; ";
-    if (failure.is_api_error) combined.error.message += server.origin() + ": ";
+    if (failure.is_api_error()) combined.error.message += server.origin() + ": ";
     combined.error.message += failure.error.message;
     if (asked == http_.server_count() || !is_repeatable(request)) {
       co_return std::unexpected(std::move(combined));

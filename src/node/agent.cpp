@@ -270,7 +270,7 @@ Async<Result<>> Agent::Impl::register_node() {
     if (is_final(registered.error())) co_return std::unexpected(std::move(registered.error()));
     if (stop_requested_) break;
     outages_.failed("cannot register", registered.error());
-    co_await heartbeat_wakeup_.wait(std::max(backoff.next(), link_.retry_after()));
+    co_await heartbeat_wakeup_.wait(std::max(backoff.next(), link_.delay_for_new_work()));
   }
   co_return Result<>();
 }

@@ -10,6 +10,7 @@ import { Wakeup } from "./timers.js";
 const HEARTBEAT_MS = 5_000;
 const SHORTEST_HEARTBEAT_MS = 200;
 const IDLE_MS = 60_000;
+const NEW_WORK = { isForNewWork: true };
 
 /** @type {Record<string, string | undefined>} */
 const REASONS_FOR_NO_WORK = {
@@ -91,7 +92,7 @@ export class TabNode {
 
   async #run() {
     const { signal } = this.#ending;
-    await this.#insist(() => this.#coordinator.register(this.#registration, signal));
+    await this.#insist(() => this.#coordinator.register(this.#registration, signal), NEW_WORK);
     this.#spawn(this.#sendHeartbeats());
     this.#spawn(this.#takeLeases());
     this.#spawn(shareLogs(this.#coordinator, this.#jobs, signal));
@@ -100,9 +101,11 @@ export class TabNode {
   /**
    * @template T
    * @param {() => Promise<T>} attempt
+   * @param {typeof NEW_WORK} [options]
    */
-  #insist(attempt) {
-    return retry(attempt, this.#ending.signal, (problem) => this.#showState(outageText(problem)));
+  #insist(attempt, options) {
+    const show = (/** @type {Error} */ problem) => this.#showState(outageText(problem));
+    return retry(attempt, this.#ending.signal, show, options);
   }
 
   async #sendHeartbeats() {
@@ -133,7 +136,7 @@ export class TabNode {
         await this.#freeSlot.wait(IDLE_MS);
         continue;
       }
-      const leases = await this.#insist(() => this.#coordinator.poll(free, signal));
+      const leases = await this.#insist(() => this.#coordinator.poll(free, signal), NEW_WORK);
       signal.throwIfAborted();
       for (const lease of leases) this.#spawn(this.#work(lease));
     }

@@ -23,7 +23,7 @@ export class Problem extends ApiProblem {
   /**
    * @param {number} status
    * @param {string} detail
-   * @param {number} pauseMs how long the coordinator has asked us to wait
+   * @param {number} pauseMs how long the coordinator or a proxy has asked us to wait
    */
   constructor(status, detail, pauseMs = 0) {
     super(status, detail);
@@ -52,7 +52,7 @@ export function withAdvice(sentences, error) {
   return mayBeRefused ? `${sentences} ${CERTIFICATE_ADVICE}` : sentences;
 }
 
-/** @param {Problem} problem */
+/** @param {Error} problem */
 export const outageText = (problem) =>
   withAdvice(`Trying again, because ${problem.message}.`, problem);
 
@@ -122,12 +122,13 @@ export function readJson(body, parse = JSON.parse) {
 
 /**
  * Repeats an attempt after transient problems, with growing pauses, until the signal aborts.
+ * A proxy can lengthen a pause only if the attempt `isForNewWork`, because a task may time out.
  * @template T
  * @param {() => Promise<T>} attempt
  * @param {AbortSignal | undefined} signal
  * @param {(problem: Problem) => void} [onFailure] It may throw to give up.
  */
-export async function retry(attempt, signal, onFailure) {
+export async function retry(attempt, signal, onFailure, { isForNewWork = false } = {}) {
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
     signal?.throwIfAborted();
     try {
@@ -135,7 +136,8 @@ export async function retry(attempt, signal, onFailure) {
     } catch (error) {
       if (!(error instanceof Problem && error.isTransient)) throw error;
       onFailure?.(error);
-      await sleep(Math.max(error.pauseMs, pause * (0.5 + Math.random() / 2)), signal);
+      const askedMs = error.status !== 0 || isForNewWork ? error.pauseMs : 0;
+      await sleep(Math.max(askedMs, pause * (0.5 + Math.random() / 2)), signal);
     }
   }
 }
@@ -154,9 +156,16 @@ async function problemOf(response) {
   const { status, headers } = response;
   const pauseMs = Math.min(1_000 * Number(headers.get("Retry-After")) || 0, LONGEST_ASKED_PAUSE_MS);
   if (headers.get("Content-Type")?.startsWith("application/problem+json")) {
-    return new Problem(status, (await response.json()).detail, pauseMs);
+    // Proxies send problem documents too, but without our member `error`.
+    const problem = await response.json();
+    if (problem.status && problem.error && problem.detail) {
+      return new Problem(status, problem.detail, pauseMs);
+    }
   }
-  return new Problem(status === 413 ? status : 0, `a proxy has answered ${status}`, pauseMs);
+  const detail = `a proxy has answered ${status}`;
+  // A proxy can only guess how long the coordinator will be away.
+  if (status === 404 || status >= 500) return new Problem(0, detail);
+  return new Problem(status === 413 ? status : 0, detail, pauseMs);
 }
 
 export const tooLarge = () => new Problem(413, "it is larger than this tab has room for");

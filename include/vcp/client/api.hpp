@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <expected>
 #include <string>
 #include <string_view>
@@ -24,7 +25,9 @@ struct Retries {
   int attempts = 1;  ///< including the first
   std::chrono::milliseconds first_wait{200};
   std::chrono::milliseconds longest_wait{5'000};
-  std::chrono::seconds longest_retry_after{60};  ///< give up if the server asks for a longer wait
+  /// A call gives up if it is asked for a longer wait, except that a proxy's guess at the length of
+  /// an outage is then ignored.
+  std::chrono::seconds longest_retry_after{60};
   bool all_repeatable = false;  ///< whether all of the caller's requests are safe to retry
 };
 
@@ -48,9 +51,22 @@ class Api {
   /// Returns the time remaining from the most recent `Retry-After`.
   [[nodiscard]] std::chrono::milliseconds asked_pause() const;
 
+  /// Returns the same if the coordinator itself has asked for the pause, and otherwise zero.
+  [[nodiscard]] std::chrono::milliseconds coordinator_pause() const;
+
+  /// Ends the pause if a proxy has asked for it because the coordinator was away.
+  void end_outage_pause();
+
   void set_token(std::string token) { token_ = std::move(token); }
 
  private:
+  /// The origin of a failure.
+  enum class Source : std::uint8_t {
+    coordinator,
+    outage,  ///< a 404 or 5xx, with which a proxy says that the coordinator is away
+    other,
+  };
+
   struct Failure;
   struct Progress;
 
@@ -67,6 +83,7 @@ class Api {
   Random& random_;
   Retries retries_;
   std::chrono::steady_clock::time_point retry_after_until_;  ///< end of the last Retry-After period
+  Source retry_after_source_ = Source::other;
 };
 
 /// Returns a new Idempotency-Key: 128 random bits in hexadecimal.

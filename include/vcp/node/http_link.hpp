@@ -52,6 +52,7 @@ class HttpLink final : public Link {
                                                      std::chrono::seconds wait) override;
   Async<Result<std::uint64_t>> download(WantedContent wanted, const ByteSink& sink) override;
   [[nodiscard]] std::chrono::milliseconds retry_after() const override;
+  [[nodiscard]] std::chrono::milliseconds delay_for_new_work() const override;
   void interrupt() override;
   void cancel_file_uploads() override;
   void cancel_calls_after(std::chrono::milliseconds time) override;

@@ -62,9 +62,16 @@ class Link {
                                                               const ByteSink& sink) = 0;
 
   /// Returns the retry delay that the coordinator requested when it last could not serve a call.
-  /// The delay is advisory: heartbeats may ignore it, because they keep leases alive.
+  /// The delay is advisory: heartbeats may ignore it, because they keep leases alive. A proxy's
+  /// request does not count, because tasks would time out while the coordinator is long back.
   [[nodiscard]] virtual std::chrono::milliseconds retry_after() const {
     return std::chrono::milliseconds::zero();
+  }
+
+  /// Returns the delay before the next registration or request for leases. No task depends on
+  /// those, so a proxy's request counts too. One that was due to an outage ends with the outage.
+  [[nodiscard]] virtual std::chrono::milliseconds delay_for_new_work() const {
+    return retry_after();
   }
 
   /// Makes pending lease(), share_logs() and download() calls return promptly, with an empty result

@@ -31,6 +31,9 @@ Poller::Poller(Executor executor, Link& link, Random& random, seconds wait, Hook
 
 Async<void> Poller::run(std::function<bool()> over) {
   client::Backoff backoff(random_, milliseconds(100), seconds(2));
+  const std::function<bool()> may_ask = [this, &over] {
+    return over() || link_.delay_for_new_work() == milliseconds::zero();
+  };
   int failures = 0;
   while (!over()) {
     std::uint32_t wanted = hooks_.wanted();
@@ -55,8 +58,8 @@ Async<void> Poller::run(std::function<bool()> over) {
       hooks_.on_leases(std::move(*leases));
     } else if (!over()) {
       failed(leases.error(), ++failures);
-      const auto pause = std::max(backoff.next(), link_.retry_after());
-      co_await pause_unless(executor_, pause, over);
+      co_await pause_unless(executor_, backoff.next(), over);
+      co_await pause_unless(executor_, link_.delay_for_new_work(), may_ask);
     }
   }
 }

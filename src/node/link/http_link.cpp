@@ -57,8 +57,8 @@ constexpr std::uint64_t kMaxLeasesBytes = std::uint64_t{256} << 20;
 /// The agent retries every failed call anyway, so any call may fail over to the next coordinator.
 constexpr client::Retries kOneAttempt{.attempts = 1, .all_repeatable = true};
 
-std::chrono::milliseconds retry_after_of(const client::Api& calls) {
-  return std::min<std::chrono::milliseconds>(calls.asked_pause(), kMaxRetryAfter);
+std::chrono::milliseconds capped(std::chrono::milliseconds pause) {
+  return std::min<std::chrono::milliseconds>(pause, kMaxRetryAfter);
 }
 
 /// Removes the members that the next older coordinators reject: `host` and `time_left_sec` up to
@@ -134,7 +134,9 @@ class HttpLink::Impl {
       if (!try_joining) co_return known;
     }
     if (options_.join_token.empty()) {
-      co_return fail(Code::unauthenticated, "the first registration needs a token file");
+      co_return fail(Code::unauthenticated,
+                     "the first registration needs a token file: create a token with "
+                     "`vcp tokens create --role join`, and name its file with --token-file");
     }
     if (registration.ephemeral) co_return co_await join_as_ephemeral(registration);
     auto joined = co_await join(registration);
@@ -190,6 +192,10 @@ class HttpLink::Impl {
       plain_heartbeats_ = true;
       response = co_await put_heartbeat(wire::heartbeat_body(beat, true));
     }
+    if (response) {
+      calls_.end_outage_pause();
+      waiting_calls_.end_outage_pause();
+    }
     co_return with_url(read(response, wire::parse_heartbeat_reply));
   }
 
@@ -243,7 +249,11 @@ class HttpLink::Impl {
   }
 
   [[nodiscard]] std::chrono::milliseconds retry_after() const {
-    return std::max(retry_after_of(calls_), retry_after_of(waiting_calls_));
+    return capped(std::max(calls_.coordinator_pause(), waiting_calls_.coordinator_pause()));
+  }
+
+  [[nodiscard]] std::chrono::milliseconds delay_for_new_work() const {
+    return capped(std::max(calls_.asked_pause(), waiting_calls_.asked_pause()));
   }
 
   void interrupt() {
@@ -315,7 +325,7 @@ class HttpLink::Impl {
       if (response) co_return Result<>();
       if (!client::is_transient(response.error().code)) co_return std::unexpected(response.error());
       spdlog::warn("cannot send an update: {}", response.error().message);
-      co_await stopped.wait(std::max(backoff.next(), retry_after_of(calls)));
+      co_await stopped.wait(std::max(backoff.next(), capped(calls.coordinator_pause())));
     }
     co_return fail(Code::unavailable, "it is no longer needed");
   }
@@ -486,6 +496,9 @@ Result<> HttpLink::send_update(const TrainingOrder& round, std::string_view upda
   return impl_->send_update(round, update, stop);
 }
 std::chrono::milliseconds HttpLink::retry_after() const { return impl_->retry_after(); }
+std::chrono::milliseconds HttpLink::delay_for_new_work() const {
+  return impl_->delay_for_new_work();
+}
 void HttpLink::interrupt() { impl_->interrupt(); }
 void HttpLink::cancel_file_uploads() { impl_->cancel_file_uploads(); }
 void HttpLink::cancel_calls_after(std::chrono::milliseconds time) {

@@ -229,11 +229,36 @@ TEST_F(HttpLinkTest, HoldsARetryAfterForAMinuteAtMost) {
   const auto delay_for = [&](const std::string& retry_after) {
     open({testing::http_answer("503 Service Unavailable", "later", retry_after)});
     EXPECT_FALSE(client::wait_for(io_, link_->lease(5, std::chrono::seconds(0))));
-    return std::chrono::ceil<std::chrono::minutes>(link_->retry_after());
+    return std::chrono::ceil<std::chrono::minutes>(link_->delay_for_new_work());
   };
   EXPECT_EQ(delay_for(""), std::chrono::minutes(0));
   EXPECT_EQ(delay_for("Retry-After: 50\r\n"), std::chrono::minutes(1));
   EXPECT_EQ(delay_for("Retry-After: 7200\r\n"), std::chrono::minutes(1));
+}
+
+TEST_F(HttpLinkTest, OnlyTheCoordinatorCanDelayResults) {
+  const auto delays_results = [&](const std::string& answer) {
+    open({answer});
+    EXPECT_FALSE(client::wait_for(io_, link_->lease(5, std::chrono::seconds(0))));
+    return link_->retry_after().count() > 0;
+  };
+  const std::string header = "Retry-After: 120\r\n";
+  EXPECT_TRUE(delays_results(api_refusal("429 Too Many Requests", "rate_limited", header)));
+  EXPECT_FALSE(delays_results(testing::http_answer("429 Too Many Requests", "", header)));
+  EXPECT_FALSE(delays_results(testing::http_answer("521 Down", "", header)));
+}
+
+TEST_F(HttpLinkTest, AHeartbeatEndsOnlyThePauseOfAnOutage) {
+  const auto still_delays = [&](const std::string& status) {
+    open({testing::http_answer(status, "", "Retry-After: 120\r\n") + "<close>",
+          api_answer("200 OK", R"({"node_status":"online","cancelled":[]})")});
+    EXPECT_FALSE(client::wait_for(io_, link_->lease(5, std::chrono::seconds(0))));
+    const Heartbeat beat;
+    EXPECT_TRUE(client::wait_for(io_, link_->heartbeat(beat)));
+    return link_->delay_for_new_work().count() > 0;
+  };
+  EXPECT_FALSE(still_delays("521 Down"));
+  EXPECT_TRUE(still_delays("429 Too Many Requests"));
 }
 
 TEST_F(HttpLinkTest, HandsInOneResultByItself) {
