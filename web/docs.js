@@ -107,7 +107,6 @@ function boundsOf(schema) {
   range(schema.minItems, schema.maxItems, " items");
   range(schema.minProperties, schema.maxProperties, " members");
   if (schema.pattern) bounds.push(code(schema.pattern));
-  if ("default" in schema) bounds.push(["default ", code(JSON.stringify(schema.default))]);
   if (schema.examples) bounds.push(["such as ", code(JSON.stringify(schema.examples[0]))]);
   return joined(bounds, ", ");
 }
@@ -352,7 +351,8 @@ function show(api) {
       "Sign in",
       "A request carries a token: `Authorization: Bearer TOKEN`. The administrator's is in `admin.token` " +
         "in the server's data directory, `/var/lib/vcpd` where vcpd was installed as a package. " +
-        "The commands on this page work in bash after the two lines below, on a mesh that has a node. " +
+        "The commands on this page work in bash after the lines below, on a mesh that has a node. " +
+        "The last line makes curl trust the mesh's own authority, if it has one; leave it out behind a proxy with another certificate. " +
         "Each creates what it needs, changes nothing that was there before, and saves downloads in a new folder.",
       command(signIn(kAddress), "signing in"),
     ),

@@ -5,7 +5,8 @@
 
 /** @param {string} address */
 export const signIn = (address) => `URL=${address}
-AUTH="Authorization: Bearer $(cat vcp-data/admin.token)"`;
+AUTH="Authorization: Bearer $(cat vcp-data/admin.token)"
+if [ -f vcp-data/authority.pem ]; then export CURL_CA_BUNDLE="$PWD/vcp-data/authority.pem"; fi`;
 
 // --- Lines of bash
 
