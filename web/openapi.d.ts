@@ -52,7 +52,6 @@ declare namespace OpenApi {
     pattern?: string;
     enum?: unknown[];
     const?: unknown;
-    default?: unknown;
     examples?: unknown[];
     oneOf?: Schema[];
     anyOf?: Schema[];

@@ -34,7 +34,7 @@ export async function checkReceipt(evidence, policy, known, fetchReceipt) {
   const chain = await runStep("chain", () => followChain(receipt, policy, fetchReceipt));
   const compared = await compareAll(known, { receipt, receiptId, chain });
   if (known.asked.sources && !compared.includes("sources")) {
-    weaken(chain, "unknown", receipt.task_id, "its receipt does not name its sources");
+    weaken(chain, "unknown", String(receipt.task_id), "its receipt does not name its sources");
   }
   const names = new Set([...kExpectedNames, ...Object.values(known).flatMap(Object.keys)]);
   for (const name of ["commitment", "checkpoints", "success_codes", "running_clock"]) {

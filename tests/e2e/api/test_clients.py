@@ -4,6 +4,8 @@
 The generators are downloaded once from PyPI and npm into the project's cache.
 """
 
+import json
+import re
 import shutil
 import sys
 from pathlib import Path
@@ -11,14 +13,14 @@ from pathlib import Path
 import pytest
 
 from harness import modules, tasks
+from harness.document import Document
 from harness.expect import status
 from harness.tools.packages import CACHE, installed, run
+from harness.tools.typescript import compile_with_api
 
 SESSIONS = Path(__file__).parents[1] / "clients"
 PYTHON = ["openapi-python-client==0.29.1", "openapi-generator-cli==7.26.0", "pydantic==2.14.4",
           "urllib3==2.8.1", "python-dateutil==2.9.0.post0", "typing-extensions==4.16.0"]
-NODE = ["openapi-typescript@7.13.0", "openapi-fetch@0.17.0", "typescript@5.9.3",
-        "@types/node@20.19.0"]
 
 
 @pytest.fixture(scope="session")
@@ -27,12 +29,6 @@ def python():
     place = CACHE / "clients" / "python"
     return installed(place, PYTHON, [sys.executable, "-m", "venv", "."],
                      [place / "bin" / "pip", "install", "--quiet", *PYTHON]) / "bin"
-
-
-@pytest.fixture(scope="session")
-def node():
-    return installed(CACHE / "clients" / "node", NODE,
-                     ["npm", "install", "--silent", "--prefix", ".", *NODE])
 
 
 @pytest.fixture
@@ -52,13 +48,37 @@ def works(ran):
     assert ran.returncode == 0 and ran.stdout.endswith("works\n"), ran.stdout + ran.stderr
 
 
+def request_types(operation):
+    return tuple(operation.get("requestBody", {}).get("content", {}))
+
+
+def media_type_pairs(document):
+    """Returns each combination of the types that an operation takes and the type that it sends."""
+    return {(request_types(operation), next(iter(response.get("content", [""]))))
+            for operations in document["paths"].values() for operation in operations.values()
+            for code, response in operation["responses"].items() if code.startswith("2")}
+
+
 def test_openapi_python_client(python, session, tmp_path):
     document, told = session
     made = run(python / "openapi-python-client", "generate", "--path", document, "--meta", "none",
                "--output-path", tmp_path / "vcp")
-    assert made.returncode == 0 and "will not be generated" not in made.stderr + made.stdout, made
+    assert made.returncode == 0, made
+    # The generator leaves out the request types that it does not know, and sends plain bytes.
+    warnings = re.findall(r"^(?:WARNING|ERROR).*\s+(.*)", made.stdout + made.stderr, re.M)
+    assert [each for each in warnings if not each.startswith("Unsupported content type")] == []
+    described = json.loads(document.read_text())
+    pairs = media_type_pairs(described)
+    assert all({"application/json", "application/octet-stream"} & set(taken)
+               for taken, _ in pairs if taken)
+
     script = shutil.copy(SESSIONS / "openapi_python_client.py", tmp_path)
-    works(run(python / "python", script, *told))
+    ran = run(python / "python", script, *told, cwd=tmp_path)
+    works(ran)
+    find = Document(described).operation
+    called = {(request_types(find(method, path)[0]), media_type)
+              for method, path, media_type in map(json.loads, ran.stdout.splitlines()[:-1])}
+    assert called == pairs
 
 
 @pytest.mark.costly
@@ -72,14 +92,7 @@ def test_openapi_generator(python, session, tmp_path):
     works(run(python / "python", script, *told))
 
 
-def test_openapi_typescript(node, session, tmp_path):
+def test_openapi_typescript(session, tmp_path):
     document, told = session
-    programs = node / "node_modules" / ".bin"
-    (tmp_path / "node_modules").symlink_to(node / "node_modules")
-    made = run(programs / "openapi-typescript", document, "-o", "vcp.d.ts", cwd=tmp_path)
-    assert made.returncode == 0, made.stderr
-    shutil.copy(SESSIONS / "openapi_typescript.ts", tmp_path)
-    compiled = run(programs / "tsc", "--strict", "--module", "nodenext", "--target", "es2022",
-                   "--skipLibCheck", "--types", "node", "openapi_typescript.ts", cwd=tmp_path)
-    assert compiled.returncode == 0, compiled.stdout
+    compile_with_api(Path(shutil.copy(SESSIONS / "openapi_typescript.ts", tmp_path)), document)
     works(run("node", "openapi_typescript.js", *told, cwd=tmp_path))

@@ -46,6 +46,17 @@ async function main([url, token, module]: string[]) {
   });
   expect(output.data === '{"any":"thing"}', output.error);
 
+  const job = await client.POST("/api/v1/fl/jobs", {
+    body: {
+      name: "digits",
+      rounds: 2,
+      strategy: { name: "fedprox", mu: 0.5 },
+      min_clients: 1,
+      round_timeout_sec: 60,
+    },
+  });
+  expect(job.data?.strategy.mu === 0.5, job.error ?? job.data);
+
   const refused = await client.POST("/api/v1/tasks", { body: { ...submission, priority: 99 } });
   expect(refused.error?.errors?.[0]?.pointer === "/priority", refused);
   console.log("works");

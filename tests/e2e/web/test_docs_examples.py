@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Every command of /docs, as a browser renders it, run in bash on a mesh that is in use."""
 
+import json
 import os
 import re
 import signal
@@ -14,13 +15,16 @@ import pytest
 
 from harness import modules, tasks, zk
 from harness.authority import with_auto_tls
+from harness.document import Document
 from harness.expect import ok
 from harness.fakes.receiver import Receiver
+from harness.fakes.recorder import Recorder
 from harness.models import Job, model
 from harness.programs import Daemon, NodeAgent
 from harness.tools.browser import Page, start_browser
 from harness.tools.packages import succeed
 from harness.tools.snarkjs import powers_of_tau
+from harness.tools.typescript import compile_with_api
 from harness.wait import eventually
 
 TIMEOUT = 180
@@ -95,16 +99,17 @@ class Run:
 class Reader:
     """Pastes commands into bash, each in a new folder with the files that its note names."""
 
-    def __init__(self, sign_in, token, files, home):
+    def __init__(self, sign_in, token, files, home, authority=None):
         self.sign_in = sign_in
         self.token = token
         self.files = files
         self.home = home
+        self.authority = {"vcp-data/authority.pem": authority} if authority else {}
         (home / ".curlrc").write_text(CURLRC)
 
     def paste(self, example, *, token=None, more_files=None, strict=True):
         """Runs an example. Unless `strict`, bash continues after an error, as at a prompt."""
-        before = {"vcp-data/admin.token": (token or self.token).encode(),
+        before = {"vcp-data/admin.token": (token or self.token).encode(), **self.authority,
                   **{name: self.files[name] for name in example.files}, **(more_files or {})}
         place = Path(tempfile.mkdtemp(dir=self.home))
         folder = place / "folder"
@@ -212,8 +217,14 @@ def page(mesh):
 
 
 @pytest.fixture(scope="module")
-def reader(page, mesh, files, receiver, tmp_path_factory):
-    sign_in = f"{page[0]}\nRECEIVER={receiver.url}"
+def recorder(mesh):
+    with Recorder(mesh.port) as recording:
+        yield recording
+
+
+@pytest.fixture(scope="module")
+def reader(page, mesh, recorder, files, receiver, tmp_path_factory):
+    sign_in = f"{page[0].replace(mesh.url, recorder.url)}\nRECEIVER={receiver.url}"
     return Reader(sign_in, mesh.admin_token, files, tmp_path_factory.mktemp("home"))
 
 
@@ -222,9 +233,8 @@ def tls_reader(page, mesh, programs, tmp_path_factory):
     """A reader whose coordinator has its own certificate authority."""
     home = tmp_path_factory.mktemp("auto-tls")
     daemon = with_auto_tls(partial(Daemon, programs, home / "vcpd")).start(TIMEOUT)
-    made = Reader(page[0].replace(mesh.url, daemon.url), daemon.admin_token, {}, home)
-    (home / ".curlrc").write_text(f'{CURLRC}cacert = "{daemon.ca_file}"\n')
-    yield made
+    yield Reader(page[0].replace(mesh.url, daemon.url), daemon.admin_token, {}, home,
+                 daemon.ca_file.read_bytes())
     programs.end(daemon)
 
 
@@ -278,6 +288,34 @@ def test_every_route_has_an_example(page, mesh):
 
 def test_every_example_ends_with_the_success_that_the_page_shows(runs):
     assert_none([run for run in runs if not run.succeeded()])
+
+
+def test_the_examples_work_on_a_mesh_with_its_own_authority(page, tls_reader):
+    """Those of nodes and tokens stand for all, because they need no node that runs tasks."""
+    examples = [each for each in page[1] if re.search("/(nodes|tokens|sign-)", each.path)]
+    assert examples
+    assert_none([run for run in map(tls_reader.paste, examples) if not run.succeeded()])
+
+
+def test_every_json_body_has_the_type_from_openapi_typescript(runs, recorder, mesh, tmp_path):
+    described = ok(mesh.anonymous.get("/openapi.json"))
+    document = Document(described)
+    bodies = {(document.operation(method, path)[0]["operationId"], media_type, value)
+              for method, path, media_type, body in recorder.requests()
+              if media_type.endswith("json")
+              for value in (body.splitlines() if media_type.endswith("ndjson") else [body])}
+    needed = {operation["operationId"]
+              for operations in described["paths"].values() for operation in operations.values()
+              if (body := operation.get("requestBody")) and body["required"]
+              and any(media_type.endswith("json") for media_type in body["content"])}
+    assert needed <= {name for name, _, _ in bodies}
+
+    (tmp_path / "openapi.json").write_text(json.dumps(described))
+    (tmp_path / "bodies.ts").write_text('import type { operations } from "./vcp";\n' + "".join(
+        f'({value.decode()}) satisfies '
+        f'NonNullable<operations["{name}"]["requestBody"]>["content"]["{media_type}"];\n'
+        for name, media_type, value in sorted(bodies)))
+    compile_with_api(tmp_path / "bodies.ts", tmp_path / "openapi.json")
 
 
 def test_no_example_changes_a_file_that_it_is_given(runs):

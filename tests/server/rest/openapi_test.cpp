@@ -334,7 +334,50 @@ TEST(OpenApi, EveryParameterIsDescribed) {
   }
 }
 
+// --- What generators need
+
+/// Returns the pointers of the objects in the document of which `is_wanted` holds.
+std::vector<std::string> objects_where(bool (*is_wanted)(const nlohmann::json&)) {
+  const auto document = nlohmann::json::parse(render_openapi(whole_api()));
+  std::vector<std::string> found;
+  std::vector<nlohmann::json::json_pointer> open(1);
+  while (!open.empty()) {
+    const auto pointer = open.back();
+    open.pop_back();
+    const nlohmann::json& value = document.at(pointer);
+    if (value.is_object() && is_wanted(value)) found.push_back(pointer.to_string());
+    for (const auto& item : value.items()) {
+      if (item.value().is_structured()) open.push_back(pointer / item.key());
+    }
+  }
+  return found;
+}
+
+TEST(OpenApi, NoSchemaHasADefaultThatAClientWouldSend) {
+  EXPECT_THAT(objects_where([](const nlohmann::json& object) {
+                return object.contains("type") && object.contains("default");
+              }),
+              IsEmpty());
+}
+
+TEST(OpenApi, NoObjectSeemsToBeAlwaysEmpty) {
+  EXPECT_THAT(objects_where([](const nlohmann::json& object) {
+                return object.contains("type") && object.at("type") == "object" &&
+                       !object.contains("properties") && !object.contains("additionalProperties");
+              }),
+              IsEmpty());
+}
+
 // --- The operation of one endpoint
+
+TEST(Operation, StatesTheDefaultOfAParameterInItsDescription) {
+  Endpoint endpoint = plain_endpoint();
+  endpoint.path = "/things/{size}";
+  endpoint.parameters = {Parameter{"size", param::Integer{.fallback = 7}, "The size."}};
+  const ParsedJson document = render_one(endpoint);
+  EXPECT_THAT(texts_of(document.at({"paths", endpoint.path, "get", "parameters"}), "description"),
+              UnorderedElementsAre("The size. Default: 7."));
+}
 
 TEST(Operation, OfAPublicRouteNeedsNoToken) {
   Endpoint endpoint = plain_endpoint();

@@ -169,9 +169,10 @@ void add_result_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/tasks/{id}/result",
                  .roles = kNodes,
                  .summary = "Report the result of a lease; 409 if the lease is no longer live",
-                 .detail = "Sending the same result twice is safe. Whatever happens to the task, "
-                           "the node is told `completed`, or `pending` after `handed_back`, so "
-                           "that it cannot learn which results are verified.",
+                 .detail = "The body must have a `node_id`. Sending the same result twice is safe. "
+                           "Whatever happens to the task, the node is told `completed`, or "
+                           "`pending` after `handed_back`, so that it cannot learn which results "
+                           "are verified.",
                  .parameters = {kTaskId},
                  .body = Body::json("TaskResultReport", kMaxResultBytes),
                  .success = {.schema = "TaskResultAnswer"},

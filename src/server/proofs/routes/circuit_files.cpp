@@ -201,10 +201,10 @@ Schema manifest_schema() {
       .other_members(true)
       .required("module", Schema::named("Digest"))
       .required("function", Schema::string().at_least(1))
-      .required("options", Schema::object())
+      .required("options", Schema::any_object())
       .required("r1cs", Schema::named("Digest"))
       .required("witness_generator", Schema::named("Digest"))
-      .required("public_signals", Schema::array(Schema::object()));
+      .required("public_signals", Schema::array(Schema::any_object()));
 }
 
 }  // namespace

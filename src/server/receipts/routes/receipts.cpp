@@ -88,7 +88,7 @@ Async<Result<std::string>> find_evidence(ReceiptState& api, std::string key, boo
 Schema receipt_schema() {
   return Schema::object()
       .required("receipt",
-                Schema::object().help(
+                Schema::any_object().help(
                     "Its SHA-256, in the canonical form of RFC 8785, is the entry in the log."))
       .required("leaf_index", Schema::integer().at_least(0))
       .required("tree_size", Schema::integer().at_least(1))

@@ -95,6 +95,14 @@ Json parameter_object(std::string_view name, std::string_view in, std::string_vi
   if (in == "path") object["required"] = true;
   object["description"] = help;
   object["schema"] = schema.json();
+  // Generated clients always send a `default`, which is not the same as leaving the parameter out:
+  // it may exclude another parameter, or override a value in the body.
+  if (schema.json().contains("default")) {
+    const Json& value = schema.json().at("default");
+    object["description"] = fmt::format(
+        "{} Default: {}.", help, value.is_string() ? value.get<std::string>() : value.dump());
+    object["schema"].erase("default");
+  }
   return object;
 }
 
@@ -144,7 +152,7 @@ Json parameters_of(const Endpoint& endpoint) {
 Json media_object(std::string_view type, std::string_view schema_name) {
   Schema schema = Schema::string();
   if (type.ends_with("json")) {
-    schema = schema_name.empty() ? Schema::object() : Schema::named(schema_name);
+    schema = schema_name.empty() ? Schema::any_object() : Schema::named(schema_name);
     if (type == kJsonLines) schema.with("description", "One such object per line.");
   } else if (!type.starts_with("text/")) {
     schema.format("binary");
@@ -152,8 +160,15 @@ Json media_object(std::string_view type, std::string_view schema_name) {
   return Json::object({{"schema", schema.json()}});
 }
 
+/// Returns the content of one media type. Generators know only JSON, text and plain bytes, and drop
+/// a response of any other type, so such a type is also listed as bytes.
 Json content_object(std::string_view type, std::string_view schema_name) {
-  return Json::object({{type, media_object(type, schema_name)}});
+  Json content = Json::object({{type, media_object(type, schema_name)}});
+  if (type != kJson && type != kBytes && !type.ends_with("+json") && !type.starts_with("text/")) {
+    Json& bytes = content[std::string(kBytes)] = media_object(kBytes, "");
+    bytes["schema"]["description"] = "The same response, for clients that do not know its type.";
+  }
+  return content;
 }
 
 /// Formats a size such as "16 MiB", or in bytes if it is not a whole number of MiB.

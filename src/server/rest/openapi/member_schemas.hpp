@@ -51,7 +51,9 @@ class MemberSchemas {
   template <class Part>
   void operator()(const Part& part, const Flat& /*about*/) {
     if constexpr (requires { part.begin()->first; }) {
-      object_.with("additionalProperties", Schema::number());
+      // These members are numbers. TypeScript applies their type to the listed members too.
+      object_.with("additionalProperties",
+                   Schema::any().any_of(Schema::number()).any_of(Schema::string()));
     } else {
       const std::remove_cvref_t<decltype(*part)> default_value{};
       const bool outer = std::exchange(in_optional_part_, true);

@@ -33,6 +33,7 @@ Schema Schema::number() { return Schema(of_type("number")); }
 Schema Schema::string() { return Schema(of_type("string")); }
 Schema Schema::array(const Schema& items) { return Schema(of_type("array")).with("items", items); }
 Schema Schema::object() { return Schema(of_type("object")); }
+Schema Schema::any_object() { return object().other_members(true); }
 
 Schema Schema::choice(std::span<const std::string_view> names) {
   Json schema = of_type("string");

@@ -27,6 +27,10 @@ class Schema {
   [[nodiscard, gnu::cold]] static Schema array(const Schema& items);
   [[nodiscard, gnu::cold]] static Schema object();
 
+  /// Returns the schema of an object with any members. Generators take an `object` that lists no
+  /// members for one that must be empty.
+  [[nodiscard, gnu::cold]] static Schema any_object();
+
   /// Returns the schema of a string that must be one of `names`.
   [[nodiscard, gnu::cold]] static Schema choice(std::span<const std::string_view> names);
 

@@ -17,7 +17,7 @@ namespace vcp::rest {
 
 namespace {
 
-constexpr Parameter kKeptFile{"sha256", param::Id<Digest>{}, "The file's hash."};
+constexpr Parameter kKeptFile{"sha256", param::Id<Digest>{"Digest"}, "The file's hash."};
 
 struct ClosedRound {
   std::shared_ptr<const server::FlJob> job;

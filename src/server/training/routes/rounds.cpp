@@ -43,7 +43,8 @@ constexpr Parameter kUpdateKind{
     "kind",
     param::ChoiceOr<fl::Kind>{.fallback = fl::Kind::weights,
                               .complaint = "must be weights or delta"},
-    "Whether the file has the client's model, or its difference from the round's."};
+    "Whether the file has the client's model, or its difference from the round's. The file's "
+    "metadata may state it instead."};
 
 Result<fl::Layout> read_layout(const ContentStore& files, const StoredFile& model,
                                const fl::TensorRoles& roles) {
