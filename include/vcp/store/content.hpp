@@ -106,6 +106,10 @@ class ContentStore {
   /// Fetches the content if it is not on the local disk, and keeps it there.
   [[nodiscard]] Result<Kept> keep(const Digest& digest) const;
 
+  /// Like `keep`, but replaces a damaged copy if there is an origin, for which it reads the whole
+  /// file. Call it before using content in a way that does not verify its digest.
+  [[nodiscard]] Result<Kept> keep_intact(const Digest& digest) const;
+
   /// Like `keep`, but never blocks. Returns nothing if there is a cache and it lacks the content.
   [[nodiscard]] std::optional<Kept> keep_if_at_hand(const Digest& digest) const;
 
@@ -114,7 +118,7 @@ class ContentStore {
     return files_.path(digest);
   }
 
-  /// Reads the whole content. Fails with `not_found`, or with `corrupt` on a digest mismatch.
+  /// Reads the whole content, and calls `replace_copy` if it is damaged. Fails with `not_found`.
   [[nodiscard]] Result<std::string> read(const Digest& digest) const;
 
   /// Reads up to `length` bytes starting at `offset`, without verifying the digest.
@@ -129,9 +133,13 @@ class ContentStore {
   /// Removes the content. Does nothing if it does not exist.
   [[nodiscard]] Result<> remove(const Digest& digest);
 
-  /// Removes a damaged file from the cache, so that the next read fetches it again. Returns false
-  /// if there is no cache.
+  /// Removes a damaged local file, so that the next read fetches it again. Returns false if there
+  /// is no origin.
   bool discard_copy(const Digest& digest) const;
+
+  /// Fetches a damaged local file again. Fails with `corrupt` if there is no origin. If there is a
+  /// cache, it leaves the fetching to the next `keep`, and fails with `unavailable`.
+  [[nodiscard]] Result<> replace_copy(const Digest& digest) const;
 
   /// Brings the cache within its limit, which files in use may have exceeded.
   void trim_cache() const;
@@ -143,6 +151,7 @@ class ContentStore {
   [[nodiscard]] Result<> publish(const std::filesystem::path& file, const Digest& digest) const;
   [[nodiscard]] Result<File> open_file(const Digest& digest) const;
   [[nodiscard]] Result<> fetch(const Digest& digest) const;
+  [[nodiscard]] Result<> remove_copy(const Digest& digest) const;
 
   DigestDirectory files_;
   Random* random_;

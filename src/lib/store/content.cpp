@@ -117,6 +117,14 @@ Result<ContentStore::Kept> ContentStore::keep(const Digest& digest) const {
   return kept;
 }
 
+Result<ContentStore::Kept> ContentStore::keep_intact(const Digest& digest) const {
+  VCP_TRY_ASSIGN(Kept kept, keep(digest));
+  if (origin_ == nullptr) return kept;
+  VCP_TRY_ASSIGN(const Digest found, hash_file(path(digest)));
+  if (found != digest && discard_copy(digest)) return keep(digest);
+  return kept;
+}
+
 std::optional<ContentStore::Kept> ContentStore::keep_if_at_hand(const Digest& digest) const {
   Kept kept = keep_in_cache(digest);
   if (cache_ && !cache_->has(digest)) return std::nullopt;
@@ -124,9 +132,21 @@ std::optional<ContentStore::Kept> ContentStore::keep_if_at_hand(const Digest& di
 }
 
 bool ContentStore::discard_copy(const Digest& digest) const {
-  if (!cache_) return false;
-  spdlog::warn("the cached copy of content {} is damaged, and is discarded", digest.to_string());
-  return cache_->remove(digest).has_value();
+  if (origin_ == nullptr) return false;
+  spdlog::warn("the local copy of content {} is damaged, and is discarded", digest.to_string());
+  return remove_copy(digest).has_value();
+}
+
+Result<> ContentStore::remove_copy(const Digest& digest) const {
+  return cache_ ? cache_->remove(digest) : files_.remove(digest);
+}
+
+Result<> ContentStore::replace_copy(const Digest& digest) const {
+  const std::string content = "content " + digest.to_string();
+  if (!discard_copy(digest)) return fail(Code::corrupt, content + " is damaged on disk");
+  // With a cache, a reader relies on `keep` and must not wait for the origin.
+  if (cache_) return fail(Code::unavailable, content + " must be fetched again");
+  return fetch(digest);
 }
 
 void ContentStore::trim_cache() const {
@@ -134,16 +154,15 @@ void ContentStore::trim_cache() const {
 }
 
 Result<std::string> ContentStore::read(const Digest& digest) const {
-  VCP_TRY_ASSIGN(const File file, open_file(digest));
-  VCP_TRY_ASSIGN(const std::uint64_t length, file.size());
-  Result<std::string> bytes = file.read_at(0, length);
-  if (bytes && sha256(*bytes) != digest) {
-    if (discard_copy(digest)) {
-      return fail(Code::unavailable, "content " + digest.to_string() + " must be fetched again");
-    }
-    return fail(Code::corrupt, "content " + digest.to_string() + " is damaged on disk");
-  }
-  return bytes;
+  const auto read_all = [&]() -> Result<std::string> {
+    VCP_TRY_ASSIGN(const File file, open_file(digest));
+    VCP_TRY_ASSIGN(const std::uint64_t length, file.size());
+    return file.read_at(0, length);
+  };
+  Result<std::string> bytes = read_all();
+  if (!bytes || sha256(*bytes) == digest) return bytes;
+  VCP_TRY(replace_copy(digest));
+  return read_all();
 }
 
 Result<std::string> ContentStore::read(const Digest& digest, std::uint64_t offset,
@@ -171,7 +190,7 @@ Result<> ContentStore::remove(const Digest& digest) {
   if (origin_ != nullptr) {
     VCP_TRY(origin_->remove(digest));
   }
-  return cache_ ? cache_->remove(digest) : files_.remove(digest);
+  return remove_copy(digest);
 }
 
 Result<File> ContentStore::open_file(const Digest& digest) const {

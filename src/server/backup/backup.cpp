@@ -134,7 +134,7 @@ Result<> Backup::append_data(std::string& part) {
   if (from.offset < from.size) return {};
   part.append(tar::padding(from.size), '\0');
   if (from.entry.content && from.hash.finish() != *from.entry.content) {
-    // The bucket has a good copy, so another attempt can do better than a damaged backup.
+    // The bucket or the database has a good copy, so another attempt can do better.
     if (files_.discard_copy(*from.entry.content)) {
       return fail(Code::unavailable, "a cached file was damaged; make the backup again");
     }

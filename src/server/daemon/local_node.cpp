@@ -110,6 +110,8 @@ Async<Result<std::uint64_t>> LocalLink::download(node::WantedContent wanted,
   const Digest& id = wanted.id;
   std::uint64_t offset = wanted.offset;
   VCP_CO_TRY_ASSIGN(const auto kept, co_await server::keep_local(core_, id));
+  VCP_CO_TRY(co_await core_.pools.for_content().run(
+      [&] { return core_.contents.files().keep_intact(id); }));
   while (true) {
     VCP_CO_TRY_ASSIGN(const auto part, co_await core_.pools.quick.run([&] {
       return core_.contents.files().read(id, offset, kPart);

@@ -177,7 +177,7 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
                  store::ContentStore::open(directory.content(), random, &from.lead->contents()));
   VCP_TRY_ASSIGN(const auto contents, contents_to_move(original));
   for (const Digest& digest : contents) {
-    const Result<std::uint64_t> fetched = files.size(digest);
+    const auto fetched = files.keep_intact(digest);
     if (!fetched && !skip_if_lost(digest, fetched.error())) return std::unexpected(fetched.error());
   }
   {

@@ -284,7 +284,7 @@ class FileCollector {
   /// Extracts `file` from `content` and stores it as separate content.
   Result<Contents::Pin> extract(const TaskFile& file, const Digest& content) {
     if (auto known = contents_.pin(file.sha256)) return known;  // already stored separately
-    VCP_TRY_ASSIGN(const auto kept, contents_.files().keep(content));
+    VCP_TRY_ASSIGN(const auto kept, contents_.files().keep_intact(content));
     VCP_TRY_ASSIGN(auto writer, contents_.create());
     for (std::uint64_t done = 0; done < file.size;) {
       const auto length =

@@ -67,7 +67,7 @@ Result<FlAggregated> aggregate(const FlAggregation& aggregation, Contents& conte
   // Fetch the files. If one cannot be delivered now, closing is retried later.
   std::vector<store::ContentStore::Kept> kept;
   for (const Digest& file : aggregation.files) {
-    VCP_TRY_ASSIGN(kept.emplace_back(), contents.files().keep(file));
+    VCP_TRY_ASSIGN(kept.emplace_back(), contents.files().keep_intact(file));
   }
   const fl::Round& round = aggregation.round;
   const RemoveOnExit unused_model{round.next_model};

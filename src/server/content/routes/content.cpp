@@ -24,23 +24,19 @@ constexpr std::size_t kPart = 256 * 1024;
 /// Content up to this size is read and verified in full before any of it is sent.
 constexpr std::uint64_t kCheckedBytes = 4 << 20;
 
-std::unexpected<Error> damaged(const store::ContentStore& files, const Digest& digest) {
-  if (files.discard_copy(digest)) {
-    return fail(Code::unavailable, "the content " + digest.to_string() + " must be fetched again");
-  }
-  return fail(Code::corrupt, "the content " + digest.to_string() + " is damaged on disk");
-}
-
 /// Reads and verifies small content. For large content, only checks that the file is long enough,
-/// and returns an empty string.
+/// and returns an empty string. A damaged copy is replaced if possible.
 Result<std::string> open_content(const store::ContentStore& files, const StoredBytes& wanted) {
   if (wanted.size <= kCheckedBytes) {
     auto bytes = files.read(wanted.content, wanted.offset, wanted.size);
-    if (bytes && sha256(*bytes) != wanted.sha256) return damaged(files, wanted.content);
-    return bytes;
+    if (!bytes || sha256(*bytes) == wanted.sha256) return bytes;
+    VCP_TRY(files.replace_copy(wanted.content));
+    return files.read(wanted.content, wanted.offset, wanted.size);
   }
   VCP_TRY_ASSIGN(const auto present, files.size(wanted.content));
-  if (present < wanted.offset + wanted.size) return damaged(files, wanted.content);
+  if (present < wanted.offset + wanted.size) {
+    VCP_TRY(files.replace_copy(wanted.content));
+  }
   return std::string();
 }
 
@@ -120,8 +116,9 @@ Async<void> stream_range(State& api, Exchange& exchange, StoredBytes wanted,
     left -= part->size();
     if (whole) sent_so_far.update(*part);
     if (whole && left == 0 && sent_so_far.finish() != wanted.sha256) {
-      const Error damage = damaged(api.contents.files(), wanted.content).error();
-      spdlog::error("{}: withholding its last part", damage.message);
+      spdlog::error("content {} is damaged on disk: withholding its last part",
+                    wanted.content.to_string());
+      api.contents.files().discard_copy(wanted.content);
       co_return;
     }
     const Result<> written = co_await exchange.write(*part);

@@ -144,7 +144,7 @@ Async<Result<PartialOutput>> open_partial_output(State& api, model::TaskPtr task
 }
 
 Error unreadable_state(State& api, const PartialOutput& partial, Error error) {
-  // A bucket may have a sound copy for the next request.
+  // A bucket or a database may have a sound copy for the next request.
   if (error.code == Code::malformed) api.contents.files().discard_copy(partial.content);
   if (error.code == Code::malformed || error.code == Code::not_found) error.code = Code::corrupt;
   error.message =

@@ -109,17 +109,22 @@ class Archive {
     const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(file.size - sent_, kPart));
     VCP_TRY_ASSIGN(const auto bytes, server::read_payload(files.contents[file.content], store_,
                                                           file.offset + sent_, length));
-    if (bytes.size() != length) return fail(Code::corrupt, file.path + " is too short on disk");
+    if (bytes.size() != length) return damaged(file);
     hash_.update(bytes);
     part += bytes;
     sent_ += length;
     return sent_ == file.size ? end_file(file, part) : Result<>();
   }
 
+  /// Fails, and lets the next request fetch a sound copy if there is one.
+  [[nodiscard]] Result<> damaged(const TaskFile& file) const {
+    const model::Payload& payload = files_of(*task_).contents[file.content];
+    if (payload.content) store_.discard_copy(*payload.content);
+    return fail(Code::corrupt, file.path + " is damaged on disk");
+  }
+
   [[nodiscard]] Result<> end_file(const TaskFile& file, std::string& part) {
-    if (std::exchange(hash_, Sha256()).finish() != file.sha256) {
-      return fail(Code::corrupt, file.path + " is damaged on disk");
-    }
+    if (std::exchange(hash_, Sha256()).finish() != file.sha256) return damaged(file);
     part.append(tar::padding(file.size), '\0');
     sent_ = 0;
     ++next_;
