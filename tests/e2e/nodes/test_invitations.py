@@ -2,8 +2,10 @@
 """Invitations over REST and with `vcp nodes`: creating, inspecting, redeeming and revoking them,
 leaving a mesh, and the programs that a coordinator offers."""
 
+import gzip
 import hashlib
 import json
+import os
 import platform
 import socket
 import subprocess
@@ -300,6 +302,32 @@ def test_by_default_the_program_beside_vcpd_is_offered(
     [offered] = ok(start_daemon().admin.get("installer", timeout=120))["programs"]
     assert offered["architecture"] == {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
     assert offered["size"] == Path(programs.path("vcp-node")).stat().st_size
+
+
+def test_a_truncated_program_is_not_offered(start_daemon: StartDaemon, tmp_path: Path) -> None:
+    whole = Path("/bin/sh").read_bytes()
+    program = tmp_path / "vcp-node-linux-amd64"
+    program.write_bytes(whole)
+    daemon = start_daemon(args=["--node-programs", tmp_path])
+    assert status(daemon.anonymous.get("/join/vcp-node/amd64"), 200).body == whole
+
+    program.write_bytes(whole[:-1])
+    problem(daemon.anonymous.get("/join/vcp-node/amd64"), 503)
+    for size in (len(whole) - 1, len(whole) // 2, 100, 2, 0):
+        program.write_bytes(whole[:size])
+        assert ok(daemon.admin.get("installer"))["programs"] == []
+        problem(daemon.anonymous.get("/join/vcp-node/amd64"), 404)
+    assert f"not offering {program}: it is truncated" in daemon.log()
+
+
+def test_truncated_machine_code_is_not_offered(start_daemon: StartDaemon, tmp_path: Path) -> None:
+    whole = gzip.compress(os.urandom(200_000) + bytes(1_000_000))
+    (tmp_path / "vcp-node-linux-amd64").write_bytes(PROGRAMS["amd64"])
+    daemon = start_daemon(args=["--node-programs", tmp_path])
+    for content, expected in [(whole, 200), (whole[:-1], 404), (whole[:100_000], 404)]:
+        (tmp_path / "vcp-machine-code-amd64.tar.gz").write_bytes(content)
+        assert len(ok(daemon.admin.get("installer"))["programs"]) == 1
+        status(daemon.anonymous.get("/join/machine-code/amd64"), expected)
 
 
 def test_an_address_gets_only_a_few_downloads_at_a_time(

@@ -107,6 +107,10 @@ Async<Result<>> send_offered(InstallerState& api, http::Exchange& exchange,
     co_return fail(Code::not_found,
                    std::string("this coordinator has no ") + what + " for that architecture");
   }
+  if (program->file->size().value_or(0) < program->size) {
+    co_return fail(Code::unavailable, std::string("the coordinator's ") + what +
+                                          " has been truncated; ask for a new invitation");
+  }
   VCP_CO_TRY_ASSIGN(const auto slot, api.downloads.take(request.peer));
   http::Response head{.content_type = kBytes};
   head.headers.emplace_back("Cache-Control", "no-cache");

@@ -12,6 +12,7 @@
 #include <system_error>
 
 #include "embedded_scripts.hpp"
+#include "truncation.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/trusted_installation.hpp"
@@ -73,6 +74,13 @@ Result<NodeProgram> open_program(const std::filesystem::path& path, std::string_
                      .sha256 = hash.finish(),
                      .size = size,
                      .file = std::make_shared<const File>(std::move(file))};
+}
+
+/// Returns whether the file is complete, and otherwise tells the operator.
+bool may_offer(const std::filesystem::path& path, const NodeProgram& program) {
+  if (!is_truncated(*program.file, program.size)) return true;
+  spdlog::warn("not offering {}: it is truncated; copy or download it again", path.string());
+  return false;
 }
 
 /// Writes a tar archive of the files in `folder` whose names are the words of `list`. It has no
@@ -164,10 +172,11 @@ Result<NodePrograms::Ptr> NodePrograms::read_folder() {
     const auto path = folder.empty() ? std::nullopt : find_program(folder, architecture);
     if (!path) continue;
     VCP_TRY_ASSIGN(NodeProgram program, open_program(*path, architecture));
+    if (!may_offer(*path, program)) continue;
     installer->programs.push_back(std::move(program));
     if (const auto archive = find_code_archive(folder, architecture)) {
       VCP_TRY_ASSIGN(NodeProgram code, open_program(*archive, architecture));
-      installer->machine_code.push_back(std::move(code));
+      if (may_offer(*archive, code)) installer->machine_code.push_back(std::move(code));
     } else if (auto code = listed_code(folder, installer->programs.back(), last_read())) {
       installer->machine_code.push_back(std::move(*code));
     }

@@ -45,8 +45,8 @@ class NodePrograms {
   /// An empty path stands for the folder of the running program.
   explicit NodePrograms(std::filesystem::path folder) : folder_(std::move(folder)) {}
 
-  /// Hashes the programs that the folder has now, which takes up to seconds. Fails with `io` if one
-  /// of them cannot be read.
+  /// Hashes the programs that the folder has now, which takes up to seconds. Leaves out those that
+  /// are truncated, and fails with `io` if one cannot be read.
   [[nodiscard]] Result<Ptr> read_folder();
 
   /// Returns the result of the last `read_folder`, or null if there was none.
