@@ -78,9 +78,13 @@ Result<std::string> read_token_file(const std::string& path) {
     return fail(Code::invalid,
                 "this is a token and not a file: save it in a file, and give that file's name");
   }
-  VCP_TRY_ASSIGN(const std::string text, read_text_file(path, kMaxFileBytes));
-  std::string token = find_token(text);
-  if (token.empty()) return fail(Code::invalid, path + ": contains no token");
+  constexpr const char* kRemedy = ". Save a token there, such as one from `vcp tokens create`";
+  Result<std::string> text = read_text_file(path, kMaxFileBytes);
+  std::error_code error;
+  if (!text && !std::filesystem::exists(path, error) && !error) text.error().message += kRemedy;
+  VCP_TRY(text);
+  std::string token = find_token(*text);
+  if (token.empty()) return fail(Code::invalid, path + ": contains no token" + kRemedy);
   if (const Result<Token> parsed = parse_token(token); !parsed) {
     return fail(Code::invalid, path + ": " + parsed.error().message);
   }

@@ -56,8 +56,10 @@ TEST(Token, OfNothingIsNone) {
 }
 
 TEST(Token, FileWithoutOneIsNamed) {
-  EXPECT_EQ(read_token_file("/dev/null").error().message, "/dev/null: contains no token");
-  EXPECT_EQ(read_token_file("/no/token").error().message, "/no/token: No such file or directory");
+  const std::string remedy = ". Save a token there, such as one from `vcp tokens create`";
+  EXPECT_EQ(read_token_file("/dev/null").error().message, "/dev/null: contains no token" + remedy);
+  EXPECT_EQ(read_token_file("/no/token").error().message,
+            "/no/token: No such file or directory" + remedy);
 }
 
 }  // namespace

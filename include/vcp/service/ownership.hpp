@@ -19,7 +19,7 @@ namespace vcp::ownership {
 ///
 /// `needed` names the entries of the directory that the program works with. If the user cannot use
 /// one of them, or something below one, the error names the file, its owner and the command that
-/// repairs it. Does nothing if the directory does not exist.
+/// repairs it. If the directory does not exist, this only checks that it can be created.
 [[nodiscard]] Result<> enter_data_dir(const std::filesystem::path& directory,
                                       std::initializer_list<std::string_view> needed,
                                       std::initializer_list<std::string_view> occasional = {});

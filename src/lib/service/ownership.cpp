@@ -139,11 +139,21 @@ std::string chown_command(const fs::path& tree, const Status& status, uid_t user
   return fmt::format("sudo chown -R {} {}", user, word);
 }
 
+constexpr std::string_view kChooseAnother = ", or choose another directory with --data-dir";
+
 /// Explains why the data directory itself cannot be used.
 std::unexpected<Error> refuse_directory(const fs::path& directory, int error) {
   std::string message = cannot_use(directory, error);
   const std::optional<Status> status = status_of(AT_FDCWD, directory.c_str());
-  if (error != EACCES || (status && status->st_uid == ::geteuid())) return fail(Code::io, message);
+  if (error == EROFS) {
+    return fail(Code::io,
+                fmt::format("{}. Mount a writable volume there{}", message, kChooseAnother));
+  }
+  if (error != EACCES) return fail(Code::io, message);
+  if (status && status->st_uid == ::geteuid()) {
+    return fail(Code::io, fmt::format("{}. Make it writable with `chmod u+rwx {}`{}", message,
+                                      shell_word(directory.native()), kChooseAnother));
+  }
   if (status) message += ". It belongs to " + user_name(status->st_uid);
   message += ". Run the command as the directory's owner or with sudo";
   if (status && status->st_uid == 0) {
@@ -154,6 +164,23 @@ std::unexpected<Error> refuse_directory(const fs::path& directory, int error) {
 }
 
 // --- Access checks
+
+/// Fails if a missing data directory lies in a folder that this process cannot write to.
+Result<> check_creatable(const fs::path& directory) {
+  // A relative path stays relative, because the way to the working directory may be closed.
+  fs::path above = ("." / directory).parent_path();
+  while (::faccessat(AT_FDCWD, above.c_str(), W_OK, AT_EACCESS) != 0) {
+    if (errno == EROFS) return refuse_directory(directory, EROFS);
+    if (errno == EACCES) {
+      return fail(Code::io, fmt::format("{}. Create it with `sudo install -d -o {} {}`{}",
+                                        cannot_use(directory, EACCES), ::geteuid(),
+                                        shell_word(directory.native()), kChooseAnother));
+    }
+    if (errno != ENOENT || !above.has_relative_path()) break;
+    above = above.parent_path();
+  }
+  return {};
+}
 
 /// Checks that `user`, whose file system ids this process has, can use a data directory. Links are
 /// followed, so a link to a file that only root can read is reported too.
@@ -166,6 +193,9 @@ class AccessCheck {
   Result<> run(DIR* directory, const fs::path& path, const Status& status, Names needed) {
     const int parent = ::dirfd(directory);
     if (const int error = access_error(parent, ".", status)) return refuse_directory(path, error);
+    if (::faccessat(parent, ".", W_OK, 0) != 0 && errno == EROFS) {
+      return refuse_directory(path, EROFS);
+    }
     const std::string repair = chown_command(path, status, user_);
     for (const std::string& name : names_in(directory)) {
       if (exempt_.contains(name)) continue;
@@ -396,7 +426,8 @@ Result<> enter_as_owner(DIR* directory, const fs::path& path, const Status& owne
 
 Result<> enter_data_dir(const fs::path& directory, Names needed, Names occasional) {
   const Directory opened = open_directory(AT_FDCWD, directory.c_str());
-  if (!opened && (errno == ENOENT || errno == ENOTDIR)) return {};
+  if (!opened && errno == ENOENT) return check_creatable(directory);
+  if (!opened && errno == ENOTDIR) return {};
   if (!opened) return refuse_directory(directory, errno);
   const std::optional<Status> status = status_of(::dirfd(opened.get()), "", AT_EMPTY_PATH);
   if (!status) return refuse_directory(directory, errno);

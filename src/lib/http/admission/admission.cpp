@@ -144,7 +144,12 @@ std::optional<Response> check_principal(const Context& context, Peer& peer, cons
   request.principal = std::move(*known);
   if (route.roles.contains(request.principal.role) || route.roles.contains(Role::none)) return {};
   if (request.principal.role != Role::none) return forbidden(request.principal.role);
-  if (authorization.empty()) return unauthenticated("a bearer token is required", kChallenge);
+  if (authorization.empty()) {
+    return unauthenticated(
+        "a bearer token is required: use the file admin.token in the coordinator's data "
+        "directory, or ask its operator for a token from `vcp tokens create`",
+        kChallenge);
+  }
   return unauthenticated("invalid or expired token",
                          std::string(kChallenge) + ", error=\"invalid_token\"");
 }

@@ -81,6 +81,21 @@ void enable_keepalive(int listener) {
   set(IPPROTO_TCP, TCP_KEEPCNT, 8);
 }
 
+/// Returns a sentence to append to the error of a socket that cannot listen, if there is advice.
+std::string advice_on_listening(const boost::system::error_code& error) {
+  if (error == asio::error::address_in_use) {
+    return ". Stop the program that has the port, which `ss -ltnp` names, or choose another port "
+           "with --listen";
+  }
+  if (error == asio::error::access_denied) {
+    return ". Choose a port above 1023 with --listen, or grant CAP_NET_BIND_SERVICE";
+  }
+  if (error == boost::system::errc::address_not_available) {
+    return ". Choose an address of this machine with --listen";
+  }
+  return "";
+}
+
 }  // namespace
 
 Listener::Listener(Executor executor, std::shared_ptr<Context> context)
@@ -98,7 +113,10 @@ Result<> Listener::open() {
   if (!error) acceptor_.bind(wanted, error);
   if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
   if (!error) endpoint_ = acceptor_.local_endpoint(error);
-  if (error) return fail(Code::io, "cannot listen on " + where + ": " + error.message());
+  if (error) {
+    return fail(Code::io,
+                "cannot listen on " + where + ": " + error.message() + advice_on_listening(error));
+  }
   enable_keepalive(acceptor_.native_handle());
   return {};
 }
