@@ -47,8 +47,9 @@ scheduler::Report run_without_gas(const model::Task& task, std::uint32_t rank, E
 }  // namespace
 
 std::string name_of(Engine engine) {
-  constexpr std::array kNames{"sim/x86_64/rules-1", "sim/x86_64+sse4.1+fma", "sim/x86_64+sse4.1",
-                              "sim/aarch64/rules-2"};
+  // The scheduler takes the first for an engine of ours, and the others for those of strangers.
+  constexpr std::array kNames{"wasmtime-sim/0123456789abcdef/x86_64/rules-1",
+                              "sim/x86_64+sse4.1+fma", "sim/x86_64+sse4.1", "sim/aarch64/rules-2"};
   return kNames[std::to_underlying(engine)];
 }
 

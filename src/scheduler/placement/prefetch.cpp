@@ -2,6 +2,7 @@
 #include "prefetch.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "vcp/model/protocol/prefetch.hpp"
@@ -19,6 +20,14 @@ constexpr std::uint32_t kResultsPerReturn = 2;
 
 /// After this many leases for each of its runs, a task is no longer prefetched.
 constexpr std::uint32_t kMaxPrefetchedPlacements = 8;
+
+/// Recognises the engines of all releases: `wasmtime-VERSION/HASH/...`, and that of a tab.
+bool is_our_engine(std::string_view name) {
+  constexpr std::size_t kHashDigits = 16;
+  const std::size_t hash = name.find('/') + 1;
+  return name.starts_with("browser/rules-") ||
+         (name.starts_with("wasmtime-") && name.find('/', hash) == hash + kHashDigits);
+}
 
 }  // namespace
 
@@ -48,19 +57,17 @@ Duration Prefetch::horizon_of(Handle node) const {
   return std::chrono::round<Duration>(horizon);
 }
 
-/// No release of `vcp-node` prefetches before its first result. A node that does was written to
-/// hold more leases than threads from the start, and must go on getting them.
-bool Prefetch::asks_on_purpose(Handle node) const {
-  const Pace& pace = by_node_[node];
-  return pace.current == 0 && pace.debt == 0 && parts_.nodes[node].completed == 0 &&
-         !parts_.nodes.takes_recalls(node);
+/// A node that somebody else wrote may count on getting all its slots filled, unless it takes
+/// recalls.
+bool Prefetch::is_paced(Handle node) const {
+  return parts_.nodes.takes_recalls(node) || is_our_engine(parts_.nodes[node].registration.engine);
 }
 
 bool Prefetch::has_window(Handle node) const {
   const Node& record = parts_.nodes[node];
   const Pace& pace = by_node_[node];
-  if (asks_on_purpose(node)) return true;
   if (record.slots_free() <= pace.debt / kResultsPerReturn) return false;
+  if (!is_paced(node)) return true;
   const Duration age = parts_.clock.now() - pace.since;
   const Duration horizon = horizon_of(node);
   if (age >= 2 * horizon) return false;
@@ -71,7 +78,7 @@ bool Prefetch::has_window(Handle node) const {
 
 void Prefetch::watch(Handle node) {
   Pace& pace = by_node_[node];
-  if (asks_on_purpose(node) || std::exchange(pace.is_watched, true)) return;
+  if (!is_paced(node) || std::exchange(pace.is_watched, true)) return;
   const Duration horizon = horizon_of(node);
   lapses_.set(pace.since + (parts_.clock.now() < pace.since + horizon ? 1 : 2) * horizon, node);
 }

@@ -61,7 +61,7 @@ class Prefetch {
     bool is_watched = false;
   };
 
-  [[nodiscard]] bool asks_on_purpose(Handle node) const;
+  [[nodiscard]] bool is_paced(Handle node) const;
   [[nodiscard]] Duration horizon_of(Handle node) const;
   [[nodiscard]] bool is_worth_recalling(const LiveLease& lease) const;
 

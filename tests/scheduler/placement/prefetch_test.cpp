@@ -15,12 +15,14 @@ class PrefetchTest : public testing::Test {
   static inline const Telemetry kNear{.avg_latency_ms = 1};
 
   /// Adds a node of one thread that has just returned this many results.
-  void add(const std::string& id, bool takes_recalls, int results) {
+  void add(const std::string& id, bool takes_recalls, int results,
+           std::string_view engine = "wasmtime-38.0.4/0123456789abcdef/x86_64/rules-1") {
     Registration node;
     node.id.value = node.owner = id;
     node.capabilities = {.bandwidth_mbps = 100, .cpu_cores = 1, .memory_gb = 16};
     node.slots = kSlots;
     node.labels = {{"name", id}};
+    node.engine = engine;
     if (takes_recalls) node.features.emplace_back(protocol::kRecallFeature);
     mesh_.add_node(std::move(node));
     ASSERT_TRUE(mesh_.beat(id, kNear).has_value());
@@ -88,10 +90,15 @@ TEST_F(PrefetchTest, AnOpenPollGetsNothingBehindALongTask) {
   EXPECT_FALSE(mesh_.answered(poll));
 }
 
-TEST_F(PrefetchTest, ANodeThatAsksForMoreThanItsThreadsFromTheStartGetsThem) {
-  add("custom", false, 0);
-  submit(10);
-  EXPECT_EQ(mesh_.lease("custom", 8).size(), 8U);
+TEST_F(PrefetchTest, ANodeThatSomebodyElseWroteHasNoWindow) {
+  add("nameless", false, 0, "");
+  add("named", false, 1, "wasmtime-25/x86_64/rules-1");
+  add("tab", false, 1, "browser/rules-1");
+  mesh_.pass(Duration(5'000));
+  submit(100);
+  EXPECT_EQ(mesh_.lease("nameless", 8).size(), 8U);
+  EXPECT_EQ(mesh_.lease("named", 8).size(), 8U);
+  EXPECT_EQ(mesh_.lease("tab", 8).size(), 1U);
 }
 
 TEST_F(PrefetchTest, AFreeThreadGoesBeforeAPlaceInAQueue) {

@@ -121,6 +121,7 @@ class Simulation final : EventLoop {
                          .gpu_available = peer.machine.has_gpu};
     node.slots = kUsualSlots;
     node.threads = peer.machine.threads;
+    node.engine = "wasmtime-sim/0123456789abcdef/x86_64/rules-1";
     if (nodes_ == Nodes::current) node.features.emplace_back(protocol::kRecallFeature);
     static_cast<void>(scheduler().register_node(now(), std::move(node), false).value());
     keep_beating(peer);

@@ -88,7 +88,8 @@ void add_lease_endpoints(Endpoints& endpoints) {
        .roles = kNodes,
        .summary = "Acquire leases, waiting if there is no work yet",
        .detail = "Returns as soon as there is any work, and never more leases than the node has "
-                 "free slots and memory for. It gets leases beyond its `threads` only while it has "
+                 "free slots and memory for. A node with the feature `recall` gets leases beyond "
+                 "its `threads` only while it has "
                  "just been returning results. While a node holds a lease, it can download "
                  "everything that the lease names by hash from /api/v1/blobs/{hash}/content.",
        .parameters = {kNodeId, kMaxLeases, kPollWait},
