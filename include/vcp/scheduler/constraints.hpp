@@ -57,4 +57,9 @@ inline constexpr std::uint8_t kMaxExcusedLosses = 10;
 /// Returns whether the node currently has a free slot and enough memory for the task.
 [[nodiscard]] bool has_room(const Node& node, const TaskSpec& spec);
 
+/// Returns whether one more lease would get one of the node's threads at once.
+[[nodiscard]] inline bool has_free_thread(const Node& node) {
+  return node.leases < node.registration.threads;
+}
+
 }  // namespace vcp::scheduler

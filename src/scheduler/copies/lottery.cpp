@@ -73,8 +73,7 @@ bool Lottery::is_eligible(const Sibling& sibling, Handle node) const {
 /// Returns whether a copy for the node would have to wait for another one to end.
 bool Lottery::is_busy_with_copy(Handle node) const {
   const auto is_copy = [this](Epoch epoch) { return leases_.record_of(epoch).copy; };
-  return nodes_[node].leases >= nodes_[node].registration.threads &&
-         std::ranges::any_of(leases_.held_by(node), is_copy);
+  return !has_free_thread(nodes_[node]) && std::ranges::any_of(leases_.held_by(node), is_copy);
 }
 
 }  // namespace vcp::scheduler

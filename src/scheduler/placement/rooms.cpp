@@ -63,7 +63,7 @@ std::optional<Precedence> Rooms::last_claim(Handle node) const {
 std::optional<Room> Rooms::unclaimed(Handle node) const {
   const Node& record = parts_.nodes[node];
   if (!accepts_work(record) || record.slots_free() == 0) return std::nullopt;
-  const bool has_thread = record.leases < record.registration.threads;
+  const bool has_thread = has_free_thread(record);
   if (!has_thread && !parts_.prefetch.has_window(node)) return std::nullopt;
   return Room{has_thread ? Start::at_once : Start::prefetched, free_memory_of(record)};
 }

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
 #include <utility>
 
 #include "counter.hpp"
@@ -15,8 +14,6 @@ namespace {
 /// this many for the average node if that is more.
 constexpr std::size_t kIdleClasses = 32;
 constexpr std::uint64_t kIdleClassesPerNode = 4;
-
-constexpr double kUnbounded = std::numeric_limits<double>::infinity();
 
 }  // namespace
 
@@ -83,8 +80,8 @@ TaskClass& Classes::class_for(const TaskSpec& spec, Strategy strategy, const Nee
                   .declared = without_bounds(needs.constraints),
                   .has_bounds = has_bounds(*needs.constraints),
                   .quorums = may_need_quorum(spec) ? std::make_unique<Quorums>() : nullptr};
-  fresh.lowest.fill(-kUnbounded);
-  fresh.highest.fill(kUnbounded);
+  fresh.lowest.fill(-kInfinity);
+  fresh.highest.fill(kInfinity);
   return add(std::move(fresh));
 }
 
@@ -104,7 +101,7 @@ bool Classes::narrow(TaskClass& task_class, const Amounts& offered) {
 
 /// Divides the range of one amount at what a node offers. Returns whether both parts have needs.
 bool Classes::cut(TaskClass& task_class, std::size_t amount, double offered) {
-  const double above_offer = std::nextafter(offered, kUnbounded);
+  const double above_offer = std::nextafter(offered, kInfinity);
   std::vector<Needs*> unmet = task_class.needs;
   std::erase_if(unmet, [&](const Needs* each) { return each->amounts[amount] <= offered; });
   if (!unmet.empty() && unmet.size() == task_class.needs.size()) {

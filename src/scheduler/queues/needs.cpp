@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <bit>
 #include <functional>
-#include <limits>
+#include <optional>
 #include <utility>
 
 #include "vcp/base/text/append.hpp"
@@ -12,15 +12,32 @@
 namespace vcp::scheduler {
 namespace {
 
-constexpr double kInfinity = std::numeric_limits<double>::infinity();
+/// A constraint that is a number, and what a node offers for it.
+struct Bound {
+  std::optional<double> Constraints::* wanted;
+  double (*offered)(const Node&);
+  double sign = 1;  ///< It is negative if less is better.
+};
 
-/// A latency is negated, because less of it is better.
+constexpr std::array<Bound, std::tuple_size_v<Amounts> - 1> kBounds{{
+    {&Constraints::min_memory_gb,
+     [](const Node& node) { return node.registration.capabilities.memory_gb; }},
+    {&Constraints::min_health_score, [](const Node& node) { return node.health_score(); }},
+    {&Constraints::min_bandwidth_mbps, [](const Node& node) { return node.bandwidth_mbps(); }},
+    {&Constraints::max_latency_ms,
+     [](const Node& node) {
+       return node.telemetry ? node.telemetry->avg_latency_ms.value_or(kInfinity) : kInfinity;
+     },
+     -1},
+}};
+
 Amounts amounts_of(const TaskSpec& spec) {
-  const Constraints& wanted = *spec.requirements.constraints;
-  return {static_cast<double>(spec.memory_mb()), wanted.min_memory_gb.value_or(-kInfinity),
-          wanted.min_health_score.value_or(-kInfinity),
-          wanted.min_bandwidth_mbps.value_or(-kInfinity),
-          -wanted.max_latency_ms.value_or(kInfinity)};
+  Amounts amounts{static_cast<double>(spec.memory_mb())};
+  std::ranges::transform(kBounds, amounts.begin() + 1, [&spec](const Bound& bound) {
+    const std::optional<double>& wanted = (*spec.requirements.constraints).*bound.wanted;
+    return wanted ? bound.sign * *wanted : -kInfinity;
+  });
+  return amounts;
 }
 
 void add_text(std::string& key, std::string_view text) {
@@ -37,22 +54,22 @@ Needs::Needs(std::string needs_key, const TaskSpec& spec, std::uint64_t its_numb
       amounts(amounts_of(spec)) {}
 
 bool has_bounds(const Constraints& wanted) {
-  return wanted.min_memory_gb || wanted.min_health_score || wanted.min_bandwidth_mbps ||
-         wanted.max_latency_ms;
+  return std::ranges::any_of(
+      kBounds, [&](const Bound& bound) { return (wanted.*bound.wanted).has_value(); });
 }
 
 BoxedDefault<Constraints> without_bounds(const BoxedDefault<Constraints>& wanted) {
   Constraints rest = *wanted;
-  rest.min_memory_gb = rest.min_health_score = rest.min_bandwidth_mbps = rest.max_latency_ms = {};
+  for (const Bound& bound : kBounds) (rest.*bound.wanted).reset();
   return rest;
 }
 
 Amounts amounts_of(const Node& node, bool with_bounds) {
-  const double memory_gb = node.registration.capabilities.memory_gb;
-  if (!with_bounds) return {memory_gb * 1024, kInfinity, kInfinity, kInfinity, kInfinity};
-  const double latency_ms =
-      node.telemetry ? node.telemetry->avg_latency_ms.value_or(kInfinity) : kInfinity;
-  return {memory_gb * 1024, memory_gb, node.health_score(), node.bandwidth_mbps(), -latency_ms};
+  Amounts amounts{node.registration.capabilities.memory_gb * 1024};
+  std::ranges::transform(kBounds, amounts.begin() + 1, [&](const Bound& bound) {
+    return with_bounds ? bound.sign * bound.offered(node) : kInfinity;
+  });
+  return amounts;
 }
 
 bool covers(const Amounts& offered, const Amounts& needed) {

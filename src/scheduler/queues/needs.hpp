@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <string>
 
 #include "vcp/scheduler/model.hpp"
@@ -15,6 +16,8 @@ struct TaskClass;
 /// The requirements that are numbers: the task's memory, and the four bounds of `Constraints`. A
 /// node meets one if it offers at least as much.
 using Amounts = std::array<double, 5>;
+
+inline constexpr double kInfinity = std::numeric_limits<double>::infinity();
 
 /// The exact requirements that some active tasks have in common.
 struct Needs {

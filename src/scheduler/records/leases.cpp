@@ -80,7 +80,7 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind 
   ++task.started;
   if (task.stretches) take_seat(task, nodes_[node].id());
   const Lease& lease = task.leases.back();
-  const bool has_thread = nodes_[node].leases < nodes_[node].registration.threads;
+  const bool has_thread = has_free_thread(nodes_[node]);
   const Time deadline = hold(entry, lease, node, has_thread).deadline;
   if (setbacks::is_granted_in_outage(task, nodes_.silence_of(node), settings_)) {
     live_.at(lease.epoch).shares_outage = true;

@@ -149,7 +149,7 @@ void Nodes::remove(Handle node) {
   if (entry.record->in_cooldown) cooldown_ends_.drop(entry.cooldown_until, node);
   if (entry.counted) counts_.subtract(*entry.counted);
   std::erase(changed_, node);
-  std::erase(stale_, node);
+  if (entry.stale) std::erase(stale_, node);
   free_handles_.push_back(node);
   families_.erase(node, *entry.record);
   const bool seems_alive = entry.counted && entry.counted->status != NodeStatus::offline;

@@ -171,8 +171,7 @@ std::string unsuitable(const Task& task, const scheduler::WaitStatus& wait_statu
 /// Returns why a suitable node cannot start the task now, or an empty string if it can.
 std::string busy_reason(const Node& node, const TaskSpec& spec) {
   if (scheduler::is_paused(node)) return node.telemetry->paused;
-  const bool has_thread = node.leases < node.registration.threads;
-  return has_thread && scheduler::has_room(node, spec) ? "" : "busy";
+  return scheduler::has_free_thread(node) && scheduler::has_room(node, spec) ? "" : "busy";
 }
 
 std::string awaited(const NodeId& drawn) {
