@@ -243,6 +243,25 @@ TEST_F(After, AFailureCancelsThemOneAfterTheOther) {
   EXPECT_EQ(mesh_.task(third)->status, TaskStatus::cancelled);
 }
 
+TEST_F(After, NoneOfThousandsStartsIfTheLaterOfTwoPredecessorsFails) {
+  mesh_.add_node("a", 2);
+  mesh_.add_node("b");
+  const TaskPtr first = mesh_.submit();
+  const TaskPtr second = mesh_.submit();
+  const Offer completing = mesh_.lease("a").at(0);
+  ASSERT_EQ(completing.task->id, first->id);
+  TaskPtr last;
+  for (int i = 0; i < 3'000; ++i) last = mesh_.submit(after({id(first), id(second)}));
+  ASSERT_EQ(mesh_.lease("a").at(0).task->id, second->id);
+  const PollId idle = mesh_.wait_for_lease("b");
+  ASSERT_TRUE(
+      mesh_.scheduler().report(mesh_.now(), Mesh::report_of(completing, RunStatus::ok, "")));
+  ASSERT_TRUE(mesh_.scheduler().cancel(mesh_.now(), second->id));
+  for (int i = 0; i < 10; ++i) mesh_.turn();
+  EXPECT_FALSE(mesh_.answered(idle));
+  EXPECT_EQ(mesh_.task(last)->status, TaskStatus::cancelled);
+}
+
 TEST_F(After, TheyRunInAnyCaseIfTheyAreToldTo) {
   mesh_.add_node("a");
   const TaskPtr first = mesh_.submit();

@@ -71,13 +71,14 @@ void Dependencies::wait(TaskEntry& entry) {
 }
 
 std::optional<Dependencies::Stopped> Dependencies::process_released() {
-  const auto [id, predecessor, failure] = successors_.take_released();
+  const auto [id, predecessor, failure, is_last] = successors_.take_released();
+  if (failure.empty() && !is_last) return std::nullopt;
   TaskEntry* const entry = tasks_.find_active(id);
   if (entry == nullptr) return std::nullopt;  // The task was cancelled.
   if (!failure.empty() && entry->record->spec->after->needs_success_of(predecessor)) {
     return Stopped{*entry, stopped_by_predecessor(failure)};
   }
-  if (!still_waits(*entry->record)) begin(*entry);
+  if (is_last && !still_waits(*entry->record)) begin(*entry);
   return std::nullopt;
 }
 
@@ -121,10 +122,7 @@ void Dependencies::resolve(TaskEntry& entry, TaskFiles files, Lineage lineage) {
   backlog_.enqueue(entry);
 }
 
-void Dependencies::forget(const TaskId& id) {
-  borrowers_.remove(id);
-  if (!cursors_.empty()) cursors_.erase(id);
-}
+void Dependencies::forget(const TaskId& id) { borrowers_.remove(id); }
 
 bool Dependencies::has_open(const Task& task) const {
   return std::ranges::any_of(task.spec->after->work,
@@ -163,21 +161,18 @@ bool Dependencies::has_failed(const WorkId& id) const {
   return set->has_ended() && set->status() != SetStatus::completed;
 }
 
-/// Returns whether any predecessor of the task has not ended, and makes the task wait for that one.
-/// The search resumes where the last one stopped, so that thousands of predecessors that end one by
-/// one take linear time. It wraps around because a set can be reopened after releasing the task.
-/// A repair can also fail such a set, which then releases the task again, to be cancelled.
+/// Returns whether any predecessor of a released task has not ended, and makes the task wait for
+/// those again. That happens if a set is reopened after releasing the task. A repair can also fail
+/// such a set, which then releases the task again, to be cancelled.
 bool Dependencies::still_waits(const Task& task) {
   const std::vector<WorkId>& work = task.spec->after->work;
-  const auto cursor = cursors_.find(task.id);
-  const std::size_t first = cursor == cursors_.end() ? 0 : cursor->second;
-  for (std::size_t i = 0; i < work.size(); ++i) {
-    const std::size_t at = (first + i) % work.size();
-    if (!is_open(work[at])) continue;
-    if (at != first) cursors_[task.id] = at;
-    successors_.add(work[at], task.id);
-    return true;
+  bool waits = false;
+  for (const WorkId& before : work) {
+    if (!is_open(before)) continue;
+    successors_.add(before, task.id);
+    waits = true;
   }
+  if (waits) return true;
   for (const WorkId& before : work) {
     const SetPtr set = sets_.find({before.bytes});
     if (!set || !has_failed(before) || !task.spec->after->needs_success_of(before)) continue;

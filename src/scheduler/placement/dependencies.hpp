@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "backlog.hpp"
@@ -80,8 +78,7 @@ class Dependencies {
   Tasks& tasks_;
   Backlog& backlog_;
   Borrowers borrowers_;
-  std::unordered_map<TaskId, std::size_t> cursors_;  // Where `still_waits` resumes, if not at 0.
-  std::set<TaskId> restored_failures_;               // Used only until `start`.
+  std::set<TaskId> restored_failures_;  // Used only until `start`.
   std::vector<TaskId> to_begin_;
 };
 

@@ -12,17 +12,30 @@ std::string failure_of(const Set& set) {
   return "set " + set.id.to_string() + ' ' + std::string(to_string(set.status()));
 }
 
+void Successors::add(const WorkId& predecessor, const TaskId& task) {
+  IdSequence<TaskId>& tasks = waiting_[predecessor];
+  const std::size_t before = tasks.size();
+  tasks.insert(task);
+  if (tasks.size() > before) ++entries_[task];
+}
+
 void Successors::release(const WorkId& predecessor, std::string failure) {
   auto waiting = waiting_.extract(predecessor);
   if (waiting.empty()) return;
   if (!failure.empty()) released_failures_.insert(predecessor);
-  released_.push_back({predecessor, std::move(waiting.mapped()), std::move(failure)});
+  released_.push_back({predecessor, {}, std::move(failure)});
+  waiting.mapped().descend(nullptr, [&tasks = released_.back().tasks](const TaskId& task) {
+    tasks.push_back(task);
+    return true;
+  });
 }
 
 Successors::Released Successors::take_released() {
   Batch& first = released_.front();
-  Released next{first.tasks.front(), first.predecessor, first.failure};
-  first.tasks.erase(next.task);
+  const auto entries = entries_.find(first.tasks.back());
+  Released next{first.tasks.back(), first.predecessor, first.failure, --entries->second == 0};
+  if (next.is_last) entries_.erase(entries);
+  first.tasks.pop_back();
   if (first.tasks.empty()) {
     if (!next.failure.empty()) released_failures_.erase(released_failures_.find(first.predecessor));
     released_.pop_front();

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <unordered_map>
+#include <vector>
 
 #include "vcp/base/id_sequence.hpp"
 #include "vcp/scheduler/model.hpp"
@@ -24,9 +25,10 @@ class Successors {
     TaskId task;
     WorkId predecessor;
     std::string failure;  ///< How the predecessor ended. Empty if it completed.
+    bool is_last;         ///< The task has no other predecessor left to be released by.
   };
 
-  void add(const WorkId& predecessor, const TaskId& task) { waiting_[predecessor].insert(task); }
+  void add(const WorkId& predecessor, const TaskId& task);
 
   /// Releases the successors of an ended task or set. `failure` is empty if it completed.
   void release(const WorkId& predecessor, std::string failure);
@@ -45,12 +47,13 @@ class Successors {
  private:
   struct Batch {
     WorkId predecessor;
-    IdSequence<TaskId> tasks;
+    std::vector<TaskId> tasks;  ///< The oldest is last.
     std::string failure;
   };
 
   std::unordered_map<WorkId, IdSequence<TaskId>> waiting_;
   std::deque<Batch> released_;
+  std::unordered_map<TaskId, std::uint32_t> entries_;  // How often a task is in those two.
   std::multiset<WorkId> released_failures_;  // Predecessors in `released_` that did not complete.
   std::unordered_map<WorkId, std::uint64_t> lenders_;  // Borrower counts by task or set.
 };
