@@ -54,6 +54,7 @@ FlJobView FlJobEditor::create(Transaction& transaction, FlJob job,
   editor.save();
   editor.check_locked();
   editor.jobs_.entries_.emplace(entry.job->id, entry);
+  editor.jobs_.index(*entry.job);
   return entry.view();
 }
 
@@ -70,11 +71,12 @@ void FlJobEditor::start(const StoredFile& model, const std::vector<std::string>&
   rounds_.watch_deadlines();
 }
 
+/// A job may be paused already, if that happened while its round was being closed.
 void FlJobEditor::pause(std::string reason) {
   release_nodes(transaction_, job_);
+  if (job_.state != FlState::paused) announce(job_.round, "paused");
   job_.state = FlState::paused;
   job_.reason = std::move(reason);
-  announce(job_.round, "paused");
   save();
 }
 
@@ -134,6 +136,7 @@ void FlJobEditor::erase() {
   announce(job_.round, "deleted");
   transaction_.consumer<Watches>().wake(job_.id);
   check_locked();
+  jobs_.unindex(job_);
   jobs_.entries_.erase(job_.id);
 }
 

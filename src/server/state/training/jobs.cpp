@@ -91,6 +91,8 @@ Result<> FlJobs::load(Time now) {
   for (auto& [id, entry] : entries) VCP_TRY(restore_details(backend_, entry, now));
   const MutexLock lock(mutex_);
   entries_.swap(entries);
+  ids_.clear();
+  for (const auto& [id, entry] : entries_) index(*entry.job);
   return {};
 }
 
@@ -108,20 +110,31 @@ std::vector<FlJobView> FlJobs::list(const std::optional<std::string>& owner,
                                     const std::optional<FlJobId>& before, std::size_t limit) const {
   std::vector<FlJobView> page;
   const SharedLock lock(mutex_);
-  auto at = before ? entries_.lower_bound(*before) : entries_.end();
-  while (at != entries_.begin() && page.size() < limit) {
-    --at;
-    const FlJob& job = *at->second.job;
-    if (owner && job.owner != *owner) continue;
-    if (!state || job.state == *state) page.push_back(at->second.view());
+  const auto listed = ids_.find(owner);
+  if (listed == ids_.end()) return page;
+  const std::set<FlJobId>& ids = listed->second;
+  auto at = before ? ids.lower_bound(*before) : ids.end();
+  while (at != ids.begin() && page.size() < limit) {
+    const FlJobEntry& entry = entries_.at(*--at);
+    if (!state || entry.job->state == *state) page.push_back(entry.view());
   }
   return page;
 }
 
 std::uint64_t FlJobs::count(const std::string& owner) const {
   const SharedLock lock(mutex_);
-  return static_cast<std::uint64_t>(std::ranges::count_if(
-      entries_, [&](const auto& each) { return each.second.job->owner == owner; }));
+  const auto found = ids_.find(owner);
+  return found == ids_.end() ? 0 : found->second.size();
+}
+
+void FlJobs::index(const FlJob& job) {
+  ids_[job.owner].insert(job.id);
+  ids_[std::nullopt].insert(job.id);
+}
+
+void FlJobs::unindex(const FlJob& job) {
+  ids_[job.owner].erase(job.id);
+  ids_[std::nullopt].erase(job.id);
 }
 
 std::optional<FlRound> FlJobs::open_round(const FlJobId& id) const {

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -92,10 +93,15 @@ class FlJobs {
  private:
   friend class FlJobEditor;
 
+  void index(const FlJob& job) VCP_REQUIRES(mutex_);
+  void unindex(const FlJob& job) VCP_REQUIRES(mutex_);
+
   const store::Backend& backend_;
 
   mutable SharedMutex mutex_;
   std::map<FlJobId, FlJobEntry> entries_ VCP_GUARDED_BY(mutex_);
+  /// The jobs of each owner, and under no owner those of all.
+  std::map<std::optional<std::string>, std::set<FlJobId>> ids_ VCP_GUARDED_BY(mutex_);
   std::uint64_t updates_accepted_ VCP_GUARDED_BY(mutex_) = 0;
   std::uint64_t rounds_closed_ VCP_GUARDED_BY(mutex_) = 0;
 };
