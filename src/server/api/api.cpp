@@ -35,6 +35,7 @@ States Api::make_states(server::Assembly& parts, const Options& options) {
           WebhookState{common, consumers.webhooks.outbox()},
           BackupState{common, options.backups},
           ContentState{common, compressed_},
+          NodeListState{common, rankings_},
           InstallerState{common, node_programs_, downloads_},
           backlog,
           SystemState{backlog, demand_text_, consumers.statistics, options.witnessing,

@@ -10,6 +10,7 @@
 #include "content/routes/compressed_modules.hpp"
 #include "invitations/routes/download_slots.hpp"
 #include "invitations/routes/node_programs.hpp"
+#include "nodes/routes/rankings.hpp"
 #include "rest/shared_measurement.hpp"
 #include "rest/state.hpp"
 #include "vcp/http/route.hpp"
@@ -40,6 +41,7 @@ class Api {
   ModuleInfoCache modules_;
   InFlightKeys keys_;
   CompressedModules compressed_;
+  NodeRankings rankings_;
   NodePrograms node_programs_;
   DownloadSlots downloads_;
   SharedMeasurement<WaitingCounts> waiting_;

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace vcp::server {
 
@@ -29,10 +30,16 @@ Event take_event(Transition& transition) {
 void EventRecorder::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   Events events;
   events.reserve(changes.transitions.size());
-  for (Transition& transition : changes.transitions) events.push_back(take_event(transition));
+  std::vector<const model::TaskSpec*> specs;
+  specs.reserve(changes.transitions.size());
+  for (Transition& transition : changes.transitions) {
+    const auto* task = std::get_if<Transition::OfTask>(&transition.subject);
+    specs.push_back(task ? task->spec.get() : nullptr);
+    events.push_back(take_event(transition));
+  }
   std::ranges::move(cycle.transaction.announced, std::back_inserter(events));
   if (events.empty()) return;
-  const std::uint64_t last = log_.append(cycle.transaction.batch, std::move(events));
+  const std::uint64_t last = log_.append(cycle.transaction.batch, std::move(events), specs);
   cycle.when_durable.emplace_back([this, last](const Result<>& durable) {
     if (durable) log_.show(last);
   });

@@ -43,10 +43,9 @@ std::unexpected<Error> unknown_invitation() {
 }
 
 Result<Invitation> CreateInvitation::run(Transaction& transaction) const {
-  for (const auto& old : transaction.views.invitations.list({}, SIZE_MAX)) {
-    if (old->expires_at + kKeepExpiredInvitations <= transaction.now) {
-      erase_invitation(transaction, old->id);
-    }
+  const Time long_ago = transaction.now - kKeepExpiredInvitations;
+  for (const InvitationId& old : transaction.views.invitations.expired_by(long_ago)) {
+    erase_invitation(transaction, old);
   }
   Invitation created = invitation;
   created.id = transaction.next_id<InvitationId>();

@@ -199,7 +199,7 @@ Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
   ReceivedFiles received;
   const auto finish = [&] { return kept->finish(received.pin); };
   auto storing =
-      size > kMaxRecordBytes ? store_result(core, node, finish) : core.pools.quick.run(finish);
+      size > kMaxRecordBytes ? store_result(core, node, finish) : core.pools.quick.carry_on(finish);
   VCP_CO_TRY_ASSIGN(auto content, co_await std::move(storing));
   if (content.content) {
     const Result<> fits = views.may_store(spec.owner, StoredFile{*content.content, size});

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "bulk_deletion.hpp"
 
-#include <algorithm>
-
 #include "authorization.hpp"
 #include "vcp/base/try.hpp"
 
@@ -18,19 +16,18 @@ Result<std::string> owner_to_free(const http::Principal& who, const Query& query
   const std::string_view owner = given.value_or(who.owner);
   if (owner.empty()) return fail_field("?owner", "must not be empty");
   if (!can_see(who, owner)) {
-    return fail(Code::forbidden, "only administrators can delete for another owner");
+    return fail(Code::forbidden, "only administrators can do this for another owner");
   }
   return std::string(owner);
 }
 
 Result<DeletionScope> deletion_scope(const http::Request& request, const Query& query,
-                                     std::initializer_list<std::string_view> filters) {
+                                     bool has_filter) {
   VCP_TRY(check_no_body(request));
   VCP_TRY_ASSIGN(auto owner, owner_to_free(request.principal, query));
   VCP_TRY_ASSIGN(const auto ended_before, query.get(kEndedBefore));
   VCP_TRY_ASSIGN(const auto all, query.get(kDeleteAll));
-  const auto is_given = [&query](std::string_view name) { return query.find(name).has_value(); };
-  if (!all && !ended_before && std::ranges::none_of(filters, is_given)) {
+  if (!all && !ended_before && !has_filter) {
     return fail_field("?all", "must be true to delete without a filter");
   }
   return DeletionScope{.owner = std::move(owner), .ended_before = ended_before};

@@ -3,7 +3,6 @@
 // durable.
 #pragma once
 
-#include <initializer_list>
 #include <optional>
 #include <string>
 #include <utility>
@@ -45,10 +44,10 @@ struct DeletionScope {
   }
 };
 
-/// Parses the scope of a bulk deletion. `filters` names the endpoint's other filters, any of which
-/// makes `all=true` unnecessary.
+/// Parses the scope of a bulk deletion. `has_filter` tells whether one of the endpoint's other
+/// filters is given, which makes `all=true` unnecessary.
 [[nodiscard]] Result<DeletionScope> deletion_scope(const http::Request& request, const Query& query,
-                                                   std::initializer_list<std::string_view> filters);
+                                                   bool has_filter);
 
 /// Runs a deletion to its end, one step per commit cycle.
 template <class Deletion>

@@ -100,6 +100,11 @@ struct ContentState : State {
   CompressedModules& compressed;
 };
 
+class NodeRankings;
+struct NodeListState : State {
+  NodeRankings& rankings;
+};
+
 class DownloadSlots;
 class NodePrograms;
 struct InstallerState : State {
@@ -125,7 +130,8 @@ struct SystemState : BacklogState {
   std::string docs = {};
 };
 
-using States = std::tuple<State, WatchState, PollState, ProofState, ReceiptState, WebhookState,
-                          BackupState, ContentState, InstallerState, BacklogState, SystemState>;
+using States =
+    std::tuple<State, WatchState, PollState, ProofState, ReceiptState, WebhookState, BackupState,
+               ContentState, NodeListState, InstallerState, BacklogState, SystemState>;
 
 }  // namespace vcp::rest

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -60,17 +62,19 @@ class Catalog {
     return own ? own : find_named(std::string(kPublisher), name);
   }
 
-  /// Returns an entry with this digest regardless of its owner, or null. For administrators.
+  /// Returns an entry with this digest regardless of its owner, or null.
   [[nodiscard]] Ptr find(const Digest& digest) const {
-    const auto found = find_all(digest);
+    const auto found = find_all(digest, 1);
     return found.empty() ? nullptr : found.front();
   }
 
-  [[nodiscard]] std::vector<Ptr> find_all(const Digest& digest) const {
+  [[nodiscard]] std::vector<Ptr> find_all(const Digest& digest,
+                                          std::size_t limit = SIZE_MAX) const {
     std::vector<Ptr> found;
     const SharedLock lock(mutex_);
-    for (const auto& [key, entry] : entries_) {
-      if (key.second == digest) found.push_back(entry);
+    auto at = owners_.lower_bound({digest, ""});
+    for (; at != owners_.end() && at->first == digest && found.size() < limit; ++at) {
+      found.push_back(entries_.at({at->second, digest}));
     }
     return found;
   }
@@ -115,6 +119,7 @@ class Catalog {
     const MutexLock lock(mutex_);
     forget_name({owner, digest});
     if (entries_.erase({owner, digest}) == 0) return;
+    owners_.erase({digest, owner});
     VCP_CHECK(counts_[owner] > 0);
     --counts_[owner];
   }
@@ -123,6 +128,7 @@ class Catalog {
   void assign(std::vector<T> entries) {
     const MutexLock lock(mutex_);
     entries_.clear();
+    owners_.clear();
     counts_.clear();
     names_.clear();
     for (T& entry : entries) insert(std::move(entry));
@@ -139,7 +145,10 @@ class Catalog {
       if (!record->name.empty()) names_[{record->owner, record->name}] = record->digest;
     }
     const auto [at, is_new] = entries_.insert_or_assign(std::move(key), std::move(record));
-    if (is_new) ++counts_[at->first.first];
+    if (!is_new) return;
+    const auto& [owner, digest] = at->first;
+    owners_.emplace(digest, owner);
+    ++counts_[owner];
   }
 
   void forget_name(const Key& key) VCP_REQUIRES(mutex_) {
@@ -151,6 +160,7 @@ class Catalog {
 
   mutable SharedMutex mutex_;
   std::map<Key, Ptr> entries_ VCP_GUARDED_BY(mutex_);
+  std::set<std::pair<Digest, std::string>> owners_ VCP_GUARDED_BY(mutex_);
   /// Maps an owner and a name to a digest.
   std::map<std::pair<std::string, std::string>, Digest> names_ VCP_GUARDED_BY(mutex_);
   std::unordered_map<std::string, std::size_t> counts_ VCP_GUARDED_BY(mutex_);  ///< per owner
@@ -170,7 +180,16 @@ class TokenRegistry {
   [[nodiscard]] Result<> check(const TokenId& id, Time now) const;
 
   [[nodiscard]] Ptr find_for_node(const NodeId& node) const;
-  [[nodiscard]] std::vector<Ptr> all() const;  ///< in creation order
+
+  /// Returns the first `count` tokens from `first` on that `admits` accepts, in creation order.
+  [[nodiscard]] std::vector<Ptr> list(const TokenId& first, std::size_t count,
+                                      const std::function<bool(const Token&)>& admits) const;
+
+  /// Returns the tokens issued to the job's clients.
+  [[nodiscard]] std::vector<Ptr> of_job(const FlJobId& job) const;
+
+  /// Returns the next owners, by name, that have tokens.
+  [[nodiscard]] std::vector<std::string> owners(const std::string& after, std::size_t count) const;
 
   /// Returns the token's children, their children and so on, in no particular order.
   [[nodiscard]] std::vector<Ptr> descendants(const TokenId& id) const;
@@ -184,6 +203,11 @@ class TokenRegistry {
   void assign(std::vector<Token> tokens);  ///< replaces all tokens
 
  private:
+  struct Counts {
+    std::size_t tokens = 0;
+    std::size_t clients = 0;  ///< those of them that are for clients of FL jobs
+  };
+
   void insert(Token token) VCP_REQUIRES(mutex_);
 
   mutable SharedMutex mutex_;
@@ -191,8 +215,8 @@ class TokenRegistry {
   std::unordered_map<Digest, Ptr> by_secret_ VCP_GUARDED_BY(mutex_);
   std::unordered_map<std::string, Ptr> by_node_ VCP_GUARDED_BY(mutex_);
   std::set<std::pair<TokenId, TokenId>> children_ VCP_GUARDED_BY(mutex_);  ///< parent and child
-  /// FL client tokens per owner.
-  std::unordered_map<std::string, std::size_t> clients_ VCP_GUARDED_BY(mutex_);
+  std::set<std::pair<FlJobId, TokenId>> by_job_ VCP_GUARDED_BY(mutex_);
+  std::map<std::string, Counts> by_owner_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <set>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "records/invitation.hpp"
@@ -25,6 +27,8 @@ class InvitationRegistry {
   /// Returns up to `limit` invitations with ids greater than `after`, oldest first.
   [[nodiscard]] std::vector<Ptr> list(const InvitationId& after, std::size_t limit) const;
 
+  [[nodiscard]] std::vector<InvitationId> expired_by(Time time) const;
+
   // Only the writer may call the following methods.
   void put(Invitation invitation);
   void erase(const InvitationId& id);
@@ -36,6 +40,7 @@ class InvitationRegistry {
   mutable SharedMutex mutex_;
   std::map<InvitationId, Ptr> by_id_ VCP_GUARDED_BY(mutex_);
   std::unordered_map<Digest, Ptr> by_secret_ VCP_GUARDED_BY(mutex_);
+  std::set<std::pair<Time, InvitationId>> by_expiry_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

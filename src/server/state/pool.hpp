@@ -7,6 +7,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 #include <cstddef>
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <stop_token>
@@ -35,7 +36,16 @@ class Pool {
   template <class Work>
   [[nodiscard]] Async<std::invoke_result_t<Work&>> run(Work work) {
     static_assert(std::is_trivially_destructible_v<Work>, "capture by reference");
-    return queue<std::invoke_result_t<Work&>>(work);
+    return queue<std::invoke_result_t<Work&>>(work, load_, max_queued_);
+  }
+
+  /// Works like `run`, but is never refused, and does not count towards the limit. It is for the
+  /// next step of a request that is under way, where a refusal would cut off a response or waste an
+  /// upload. The number of connections bounds such jobs.
+  template <class Work>
+  [[nodiscard]] Async<std::invoke_result_t<Work&>> carry_on(Work work) {
+    static_assert(std::is_trivially_destructible_v<Work>, "capture by reference");
+    return queue<std::invoke_result_t<Work&>>(work, carried_on_, SIZE_MAX);
   }
 
   /// Calls `work` on this thread. Logs an exception, and turns it into the error `internal`.
@@ -54,7 +64,9 @@ class Pool {
   [[nodiscard]] std::size_t threads() const { return threads_.size(); }
 
   /// Returns the number of queued and running jobs.
-  [[nodiscard]] std::size_t load() const { return load_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::size_t load() const {
+    return load_.load(std::memory_order_relaxed) + carried_on_.load(std::memory_order_relaxed);
+  }
 
   /// Runs one job on the calling thread. Returns false if there is none.
   bool step() { return queue_.poll_one() > 0; }
@@ -70,30 +82,33 @@ class Pool {
 
  private:
   template <class Outcome>
-  [[nodiscard]] Async<Outcome> queue(std::move_only_function<Outcome()> work);
+  [[nodiscard]] Async<Outcome> queue(std::move_only_function<Outcome()> work,
+                                     std::atomic<std::size_t>& count, std::size_t limit);
 
   [[nodiscard]] static Error caught(const std::exception& thrown);
 
   asio::io_context& io_;
   std::size_t max_queued_;
   std::atomic<std::size_t> load_ = 0;
+  std::atomic<std::size_t> carried_on_ = 0;
   EventLoop queue_;
   asio::executor_work_guard<Executor> open_{queue_.get_executor()};
   std::vector<std::jthread> threads_;
 };
 
 template <class Outcome>
-Async<Outcome> Pool::queue(std::move_only_function<Outcome()> work) {
+Async<Outcome> Pool::queue(std::move_only_function<Outcome()> work, std::atomic<std::size_t>& count,
+                           std::size_t limit) {
   using Work = std::move_only_function<Outcome()>;
-  const auto start = [this](auto handler, Work job) {
+  const auto start = [this, &count, limit](auto handler, Work job) {
     using Handler = decltype(handler);
-    auto resume = [this](Handler resumed, Outcome result) {
-      load_.fetch_sub(1, std::memory_order_relaxed);
+    auto resume = [this, &count](Handler resumed, Outcome result) {
+      count.fetch_sub(1, std::memory_order_relaxed);
       asio::post(io_, [handler = std::move(resumed), result = std::move(result)]() mutable {
         std::move(handler)(std::move(result));
       });
     };
-    if (load_.fetch_add(1, std::memory_order_relaxed) >= max_queued_) {
+    if (count.fetch_add(1, std::memory_order_relaxed) >= limit) {
       resume(std::move(handler), fail(Code::unavailable, "the server is busy; try again soon"));
       return;
     }

@@ -58,7 +58,10 @@ Result<TaskPtr> CancelTask::run(Transaction& transaction) const {
 }
 
 Result<std::vector<TaskId>> CancelTasks::run(Transaction& transaction) {
-  std::erase_if(ids, [&](const TaskId& id) { return !CancelTask{id}.run(transaction); });
+  std::erase_if(ids, [&](const TaskId& id) {
+    const TaskPtr task = transaction.scheduler.find_task(id);
+    return !task || !filter.admits(*task) || !transaction.scheduler.cancel(transaction.now, id);
+  });
   return std::move(ids);
 }
 

@@ -39,6 +39,7 @@ struct CancelTask {
 /// Cancels several tasks in one commit, and yields the ids of those that had not ended.
 struct CancelTasks {
   std::vector<TaskId> ids;
+  TaskFilter filter = {};  ///< A task that no longer matches is left alone.
 
   [[nodiscard]] Result<std::vector<TaskId>> run(Transaction& transaction);
 };

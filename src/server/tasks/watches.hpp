@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -43,11 +42,10 @@ class WatchList {
   /// Removes and returns the watches on `id`.
   [[nodiscard]] std::vector<Watch> take(const Id& id) {
     std::vector<Watch> taken;
-    const auto [first, last] = by_id_.equal_range(id);
-    for (auto at = first; at != last; ++at) {
+    auto at = by_id_.lower_bound({id, {Time::min(), 0}});
+    for (; at != by_id_.end() && at->first == id; at = by_id_.erase(at)) {
       taken.push_back(std::move(watches_.extract(at->second).mapped()));
     }
-    by_id_.erase(first, last);
     return taken;
   }
 
@@ -88,15 +86,14 @@ class WatchList {
 
   Watch extract(const Key key) {
     Watch watch = std::move(watches_.extract(key).mapped());
-    const auto [first, last] = by_id_.equal_range(watch.id);
-    by_id_.erase(std::ranges::find(first, last, key, [](const auto& each) { return each.second; }));
+    by_id_.erase({watch.id, key});
     return watch;
   }
 
   CommandQueue& queue_;
   std::uint64_t last_ = 0;
   std::map<Key, Watch> watches_;
-  std::unordered_multimap<Id, Key> by_id_;
+  std::set<std::pair<Id, Key>> by_id_;
 };
 
 /// Holds the requests that wait for a task, a set or a learning job to end.

@@ -206,9 +206,7 @@ Result<FlJobView> ExtendFlJob::run(Transaction& transaction) const {
 Result<> DeleteFlJob::run(Transaction& transaction) const {
   VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
   editor.erase();
-  for (const auto& token : transaction.views.tokens.all()) {
-    if (token->fl && token->fl->job == id) erase_token(transaction, token->id);
-  }
+  for (const auto& token : transaction.views.tokens.of_job(id)) erase_token(transaction, token->id);
   return {};
 }
 

@@ -188,6 +188,15 @@ def test_goes_on_across_a_restart(start_daemon, again):
         assert event.data["task_id"] == new and event.id > seen.id + 1
 
 
+def test_goes_on_without_having_had_an_event(client):
+    tasks.park(client)
+    with Stream(client, "events?types=task") as stream:
+        began = stream.answer.headers["Last-Event-ID"]
+    missed = tasks.park(client)["task_id"]
+    with Stream(client, "events?types=task", after=began) as stream:
+        assert stream.next().data["task_id"] == missed
+
+
 def test_a_gap_is_told_first(start_daemon):
     daemon = start_daemon(args=["--retain-events", "5"])
     client = daemon.submitter()

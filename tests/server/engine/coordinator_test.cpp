@@ -226,6 +226,7 @@ TEST_F(CoordinatorTest, RefusesWorkWhenThePoolIsFull) {
   open();
   const auto work = [] { return Result<int>(1); };
   EXPECT_EQ(await(parts_->services.pools.quick.run(work)).error().code, Code::unavailable);
+  EXPECT_EQ(await(parts_->services.pools.quick.carry_on(work)), 1);
   EXPECT_EQ(parts_->services.pools.quick.load(), 0U);
 }
 

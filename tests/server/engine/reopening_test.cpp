@@ -25,7 +25,7 @@ class Reopening : public CoordinatorTest {
 TEST_F(Reopening, FindsNothingInANewStore) {
   EXPECT_TRUE(parts_->services.views.nodes.all().empty());
   EXPECT_TRUE(parts_->services.views.tasks.list({}, {}, 10).value().tasks.empty());
-  EXPECT_TRUE(parts_->services.views.tokens.all().empty());
+  EXPECT_TRUE(parts_->services.views.tokens.owners("", 1).empty());
 }
 
 TEST_F(Reopening, FindsNodesWithWhatWasRegistered) {

@@ -3,7 +3,10 @@
 
 #include <gmock/gmock.h>
 
+#include <deque>
+
 #include "server/fixture.hpp"
+#include "vcp/base/random.hpp"
 #include "vcp/store/memory.hpp"
 
 namespace vcp::server {
@@ -134,11 +137,95 @@ TEST_F(EventLogTest, RefusesDamagedRecords) {
 TEST_F(EventLogTest, WakesSubscribersUntilTheyGo) {
   EventLog log(10);
   {
-    const EventLog::Subscription subscription(log, std::make_shared<Signal>());
+    const EventLog::Subscription subscription(log, {}, std::make_shared<Signal>());
     EXPECT_EQ(log.subscriptions(), 1U);
     append(log, nodes(1));
   }
   EXPECT_EQ(log.subscriptions(), 0U);
+}
+
+/// Events of a few owners and customers, and readers with all kinds of filters.
+class AudienceTest : public EventLogTest {
+ protected:
+  struct Reader {
+    EventFilter filter;
+    std::uint64_t first = 0;
+    std::uint64_t position = 0;
+    std::unique_ptr<EventLog::Subscription> subscription = {};
+    std::vector<std::uint64_t> seen = {};
+  };
+
+  std::string pick(std::uint64_t among) { return std::to_string(random_.below(among)); }
+
+  /// Returns the number of the last event, which is not durable yet.
+  std::uint64_t add_events(std::size_t count) {
+    Events events = nodes(count);
+    std::vector<const model::TaskSpec*> specs;
+    for (Event& event : events) {
+      model::TaskSpec& spec = specs_.emplace_back();
+      spec.tags = std::vector<Tag>{{"a", pick(3)}, {"b", pick(20)}};
+      specs.push_back(&spec);
+      if (random_.below(10) > 0) event.subject = Event::OfTask{{}, TaskStatus::pending, pick(3)};
+    }
+    store::Batch batch;
+    return log_.append(batch, std::move(events), specs);
+  }
+
+  void add_reader() {
+    Reader& reader = readers_.emplace_back(EventFilter{.nodes = random_.below(4) == 0});
+    if (random_.below(2) == 0) reader.filter.owner = pick(3);
+    if (random_.below(2) == 0) reader.filter.tags.emplace_back("a", pick(3));
+    if (random_.below(2) == 0) reader.filter.tags.emplace_back("b", pick(20));
+    reader.first = reader.position = random_.below(log_.newest() + 1);
+    reader.subscription =
+        std::make_unique<EventLog::Subscription>(log_, reader.filter, std::make_shared<Signal>());
+  }
+
+  void note_matches(const EventLog::Page& page, const EventFilter& filter,
+                    std::vector<std::uint64_t>& numbers) const {
+    for (const auto& [number, event] : page.events) {
+      const bool is_task = std::holds_alternative<Event::OfTask>(event.subject);
+      if (!is_task || filter.admits_record(specs_[number - 1])) numbers.push_back(number);
+    }
+  }
+
+  void read_page(Reader& reader) const {
+    const auto page =
+        reader.subscription->read(reader.subscription->skip(reader.position), reader.filter, 50);
+    note_matches(page, reader.filter, reader.seen);
+    reader.position = page.reached;
+  }
+
+  SeededRandom random_{1};
+  EventLog log_{100'000};
+  std::deque<model::TaskSpec> specs_;
+  std::deque<Reader> readers_;
+};
+
+TEST_F(AudienceTest, ASubscriberSeesWhatAScanOfAllEventsWould) {
+  for (int cycle = 0; cycle < 60; ++cycle) {
+    const std::uint64_t last = add_events(cycle % 20 == 10 ? 2'000 : 1 + random_.below(30));
+    add_reader();
+    if (random_.below(3) > 0) log_.show(last);
+    for (Reader& reader : readers_) {
+      if (random_.below(2) == 0) read_page(reader);
+    }
+  }
+  log_.show(specs_.size());
+  for (Reader& reader : readers_) {
+    while (reader.position < log_.newest()) read_page(reader);
+    std::vector<std::uint64_t> expected;
+    note_matches(log_.read(reader.first, reader.filter, SIZE_MAX), reader.filter, expected);
+    EXPECT_EQ(reader.seen, expected);
+  }
+}
+
+TEST_F(AudienceTest, ASubscriberPassesTheEventsOfOthersWithoutReadingThem) {
+  EventLog::Subscription other(log_, {.nodes = false, .tags = {{"a", "other"}}},
+                               std::make_shared<Signal>());
+  log_.show(add_events(100));
+  add_events(1);
+  EXPECT_EQ(other.skip(0), 100U);
 }
 
 // --- In the coordinator

@@ -83,8 +83,10 @@ Refusal check_body(const Route& route, const Head& head, std::uint64_t content_l
   }
   if (!route.media_types.empty() &&
       !is_media_type_of(request.header("Content-Type"), route.media_types)) {
-    std::string message = "the body must be";
-    for (std::string_view type : route.media_types) message += " " + std::string(type);
+    std::string message;
+    for (std::string_view type : route.media_types) {
+      message.append(message.empty() ? "the body must be " : " or ").append(type);
+    }
     return problem(
         with_form_advice({.code = Code::unsupported_type, .message = std::move(message)}, request));
   }
@@ -120,8 +122,8 @@ void append_cors_fields(std::string& fields, const std::vector<std::string>& ori
   } else {
     fields +=
         "Access-Control-Expose-Headers: Content-Disposition, Content-Range, ETag, "
-        "Idempotent-Replayed, Link, Location, RateLimit, RateLimit-Policy, Retry-After, "
-        "X-FL-Round, X-Request-Id\r\n";
+        "Idempotent-Replayed, Last-Event-ID, Link, Location, RateLimit, RateLimit-Policy, "
+        "Retry-After, X-FL-Round, X-Request-Id\r\n";
   }
 }
 

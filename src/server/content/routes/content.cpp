@@ -110,7 +110,7 @@ Async<void> stream_range(State& api, Exchange& exchange, StoredBytes wanted,
       const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPart));
       return api.contents.files().read(wanted.content, offset, length);
     };
-    const auto part = co_await api.pools.quick.run(read);
+    const auto part = co_await api.pools.quick.carry_on(read);
     if (!part || part->empty()) co_return;
     offset += part->size();
     left -= part->size();
@@ -203,8 +203,8 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
   }
   const std::uint64_t size = writer->size();
   server::Pool& pool = api.pools.for_content();
-  VCP_CO_TRY_ASSIGN(auto pin,
-                    co_await pool.run([&] { return api.contents.finish(std::move(*writer)); }));
+  VCP_CO_TRY_ASSIGN(
+      auto pin, co_await pool.carry_on([&] { return api.contents.finish(std::move(*writer)); }));
   VCP_CO_TRY(api.views.may_store(owner, server::StoredFile{pin.digest(), size}));
   co_return ReceivedContent{.pin = std::move(pin), .size = size};
 }
@@ -232,8 +232,8 @@ Async<Result<std::string>> read_payload(State& api, const model::Payload& payloa
   if (!payload.content) co_return payload.bytes;
   const auto kept = co_await server::keep_local(api, *payload.content);
   if (!kept) co_return std::unexpected(deleted_or_unreadable(api, *payload.content, kept.error()));
-  auto bytes =
-      co_await api.pools.quick.run([&] { return api.contents.files().read(*payload.content); });
+  auto bytes = co_await api.pools.quick.carry_on(
+      [&] { return api.contents.files().read(*payload.content); });
   if (!bytes)
     co_return std::unexpected(deleted_or_unreadable(api, *payload.content, bytes.error()));
   co_return bytes;

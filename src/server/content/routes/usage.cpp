@@ -2,9 +2,12 @@
 // Reports storage usage to owners and administrators.
 #include "usage.hpp"
 
+#include <set>
+
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
+#include "state/keys_after.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
@@ -68,31 +71,45 @@ void describe(Visitor& visit, const UsageResponse& r) {
          .empty = Empty::left_out});
 }
 
+/// Returns the owners that follow `after` in the list: at least `count`, if there are that many.
+/// Only the first `count` are sure to be without gaps.
+std::set<std::string> listed_owners(State& api, const http::Principal& who, bool all_owners,
+                                    const std::string& after, std::size_t count) {
+  const server::Views& views = api.views;
+  std::set<std::string> owners;
+  const auto add = [&owners](const std::vector<std::string>& more) {
+    owners.insert(more.begin(), more.end());
+  };
+  if (who.role == Role::admin) {
+    add(views.usage.owners(after, count + 1));
+    owners.erase(std::string(server::kPublisher));
+    if (all_owners) {
+      add(views.tokens.owners(after, count));
+      add(views.tasks.active_owners(after, count));
+      add(server::keys_after(views.settings.owners, after, count));
+    }
+  }
+  if (who.owner > after) owners.insert(who.owner);
+  return owners;
+}
+
 Async<Handled> list_usage(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   VCP_CO_TRY_ASSIGN(const bool all_owners, query.get(kAllOwners));
   const server::Views& views = api.views;
-  Usage::ByOwner all = visible_usage(api, request.principal);
-  auto active = views.tasks.count_active();
-  if (all_owners && request.principal.role == Role::admin) {
-    for (const auto& token : views.tokens.all()) all.try_emplace(token->owner);
-    for (const auto& counted : active) all.try_emplace(counted.first);
-    for (const auto& configured : views.settings.owners) all.try_emplace(configured.first);
-  }
-  VCP_CO_TRY(co_await api.coordinator.durable_now());
-
   Pager pager(asked.limit);
-  for (const auto& [owner, bytes] : all) {
-    if (asked.cursor && owner <= *asked.cursor) continue;
+  for (const std::string& owner : listed_owners(api, request.principal, all_owners,
+                                                asked.cursor.value_or(""), asked.limit + 1)) {
     if (pager.end_if_full()) break;
     const UsageResponse response{.owner = owner,
-                                 .stored = bytes,
+                                 .stored = views.usage.of(owner),
                                  .objects = views.count_objects(owner),
-                                 .active_tasks = active[owner],
+                                 .active_tasks = views.tasks.count_active(owner),
                                  .policy = views.policy(owner),
                                  .max_blob_bytes = api.limits.blob_bytes};
     pager.add(protocol::to_json(response, Empty::written), owner);
   }
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   co_return pager.response(request);
 }
 

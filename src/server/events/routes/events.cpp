@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The live stream of task, node, round and probation events.
 #include <algorithm>
-#include <functional>
+#include <chrono>
 #include <memory>
 #include <vector>
 
@@ -26,26 +26,6 @@ constexpr std::size_t kMaxWritten = 500;   ///< maximum events per write
 constexpr std::uint64_t kMaxLag = 10'000;  ///< maximum events that a client may lag behind
 
 // --- Parsing the request
-
-/// The conditions that need a task's record. Events do not carry a task's set and tags, because
-/// every submission would then pay for storing them.
-struct RecordFilter {
-  std::optional<model::SetId> set = {};
-  std::vector<server::Tag> tags = {};
-
-  [[nodiscard]] bool empty() const { return !set && tags.empty(); }
-
-  [[nodiscard]] bool admits(const model::TaskSpec& spec) const {
-    const auto is_on_task = [&spec](const server::Tag& tag) { return server::has_tag(spec, tag); };
-    return (!set || (spec.set && spec.set->set == *set)) && std::ranges::all_of(tags, is_on_task);
-  }
-};
-
-struct EventQuery {
-  EventFilter filter = {};
-  RecordFilter records = {};
-  std::uint64_t after = 0;
-};
 
 /// A list of event types, separated by commas.
 struct EventTypes {
@@ -83,16 +63,13 @@ constexpr Parameter kEventTasks{"task_id", TaskIdList{},
                                 "Only these tasks: up to 200 ids, separated by commas."};
 constexpr Parameter kEventSet{"set_id", param::Id<model::SetId>{}, "Only tasks of this set."};
 
-Result<RecordFilter> record_filter_of(State& api, const http::Principal& who, const Query& query) {
-  RecordFilter filter;
-  VCP_TRY_ASSIGN(filter.set, query.get(kEventSet));
-  VCP_TRY_ASSIGN(filter.tags, query.all(kTaskTag));
-  if (filter.set) {
-    const model::SetPtr set = api.views.sets.find(*filter.set);
-    if (!set || !can_see(who, set->spec.owner))
-      return fail_field("?set_id", "there is no such set");
-  }
-  return filter;
+Result<std::optional<model::SetId>> followed_set(State& api, const http::Principal& who,
+                                                 const Query& query) {
+  VCP_TRY_ASSIGN(const auto id, query.get(kEventSet));
+  if (!id) return id;
+  const model::SetPtr set = api.views.sets.find(*id);
+  if (set && can_see(who, set->spec.owner)) return id;
+  return fail_field("?set_id", "there is no such set");
 }
 
 /// Fails if a new stream could never send an event for `ids`. A resumed one can, because the events
@@ -169,13 +146,21 @@ void append_gap(std::string& out, std::uint64_t after, std::uint64_t first) {
 
 // --- The stream
 
-/// Removes the events of tasks that do not match or have been deleted. Blocks on disk I/O.
-Result<> keep_matching(const server::TaskStore& tasks, const RecordFilter& filter,
+/// Returns whether `keep_matching` needs no disk I/O, unless a task leaves memory just now.
+bool are_tasks_in_memory(const server::TaskStore& tasks, const EventLog::Page& page) {
+  return std::ranges::all_of(page.events, [&tasks](const auto& numbered) {
+    const auto* event = std::get_if<Event::OfTask>(&numbered.second.subject);
+    return event == nullptr || tasks.find_in_memory(event->task) != nullptr;
+  });
+}
+
+/// Removes the events of tasks that do not match or have been deleted.
+Result<> keep_matching(const server::TaskStore& tasks, const EventFilter& filter,
                        EventLog::Page& page) {
   for (auto& numbered : std::exchange(page.events, {})) {
     if (const auto* event = std::get_if<Event::OfTask>(&numbered.second.subject)) {
       VCP_TRY_ASSIGN(const auto task, tasks.find(event->task));
-      if (!task || !filter.admits(*task->spec)) continue;
+      if (!task || !filter.admits_record(*task->spec)) continue;
     }
     page.events.push_back(std::move(numbered));
   }
@@ -184,19 +169,17 @@ Result<> keep_matching(const server::TaskStore& tasks, const RecordFilter& filte
 
 class EventStream {
  public:
-  EventStream(State& api, Exchange& exchange, const EventQuery& asked)
+  EventStream(State& api, Exchange& exchange, EventFilter filter, std::uint64_t after)
       : api_(api),
         log_(api.views.events),
         exchange_(exchange),
-        filter_(asked.filter),
-        records_(asked.records),
-        position_(asked.after),
-        last_sent_id_(asked.after),
-        max_lag_(log_.newest() - asked.after + kMaxLag),
-        subscription_(log_, {wake_, &wake_->signal}) {}
+        filter_(std::move(filter)),
+        position_(after),
+        max_lag_(log_.newest() - after + kMaxLag),
+        subscription_(log_, filter_, {wake_, &wake_->signal}) {}
 
   Async<void> run() {
-    const bool started = co_await start_events(exchange_, wake_);
+    const bool started = co_await start_events(exchange_, wake_, position_);
     if (!started) co_return;
     bool open = co_await begin();
     while (open) {
@@ -219,14 +202,20 @@ class EventStream {
 
   /// Sends the available events, or waits for more. Returns false once the stream has ended.
   Async<bool> step() {
+    position_ = subscription_.skip(position_);
     if (const auto reason = reason_to_drop()) co_return co_await drop(*reason);
-    EventLog::Page page = log_.read(position_, filter_, kMaxWritten);
+    EventLog::Page page = subscription_.read(position_, filter_, kMaxWritten);
     if (page.first > position_ + 1) {
       co_return co_await drop("too slow: the next events are no longer stored");
     }
-    if (!records_.empty() && !page.events.empty()) {
-      const Result<> filtered = co_await api_.pools.quick.run(
-          [&] { return keep_matching(api_.views.tasks, records_, page); });
+    if (filter_.needs_records()) {
+      const auto filter = [&] { return keep_matching(api_.views.tasks, filter_, page); };
+      Result<> filtered;
+      if (are_tasks_in_memory(api_.views.tasks, page)) {
+        filtered = filter();
+      } else {
+        filtered = co_await api_.pools.quick.carry_on(filter);
+      }
       if (!filtered) co_return co_await drop(filtered.error().message);
     }
     position_ = page.reached;
@@ -239,6 +228,7 @@ class EventStream {
     co_return co_await wait();
   }
 
+  /// Keep-alives carry an id, so that a client that has had no event can resume too.
   Async<bool> wait() {
     const auto due = last_sent_ + kKeepAlive;
     if (std::chrono::steady_clock::now() >= due) {
@@ -251,6 +241,7 @@ class EventStream {
     if (position_ < log_.newest()) co_return true;
     std::shared_ptr<Signal> signal(wake_, &wake_->signal);
     co_await wait_until(std::move(signal), due);
+    position_ = subscription_.skip(position_);
     max_lag_ = log_.newest() - position_ + kMaxLag;  // a burst is not the client's fault
     co_return true;
   }
@@ -286,10 +277,9 @@ class EventStream {
   const EventLog& log_;
   Exchange& exchange_;
   const EventFilter filter_;
-  const RecordFilter records_;
-  std::uint64_t position_;      ///< every event up to this id has been sent or filtered out
-  std::uint64_t last_sent_id_;  ///< the last id sent to the client
-  std::uint64_t max_lag_;       ///< the allowed lag; shrinks as the client catches up
+  std::uint64_t position_;  ///< every event up to this id has been sent or filtered out
+  std::optional<std::uint64_t> last_sent_id_;
+  std::uint64_t max_lag_;  ///< the allowed lag; shrinks as the client catches up
   std::shared_ptr<StreamWakeup> wake_ = std::make_shared<StreamWakeup>();
   EventLog::Subscription subscription_;
   std::chrono::steady_clock::time_point last_sent_ = std::chrono::steady_clock::now();
@@ -297,22 +287,22 @@ class EventStream {
 
 Async<Result<>> get_events(State& api, Exchange& exchange, Query query) {
   VCP_CO_TRY_ASSIGN(const auto types, query.get(kEventTypes));
-  EventQuery asked{.filter = types.value_or(EventFilter())};
-  VCP_CO_TRY_ASSIGN(asked.records, record_filter_of(api, exchange.request().principal, query));
+  EventFilter filter = types.value_or(EventFilter());
+  VCP_CO_TRY_ASSIGN(filter.tags, query.all(kTaskTag));
+  VCP_CO_TRY_ASSIGN(filter.set, followed_set(api, exchange.request().principal, query));
   VCP_CO_TRY_ASSIGN(auto task_ids, query.get(kEventTasks));
   if (task_ids) {
     VCP_CO_TRY(check_any_task_exists(api, exchange.request(), *task_ids));
     std::ranges::sort(*task_ids);
-    asked.filter.task_ids = *task_ids;
+    filter.task_ids = *task_ids;
   }
-  if (task_ids || !asked.records.empty()) {
-    if (!asked.filter.tasks)
-      co_return fail_field("?types", "must include task if tasks are selected");
-    if (!types) asked.filter.nodes = asked.filter.rounds = false;
+  if (task_ids || filter.needs_records()) {
+    if (!filter.tasks) co_return fail_field("?types", "must include task if tasks are selected");
+    if (!types) filter.nodes = filter.rounds = false;
   }
-  asked.filter.owner = visible_owner(exchange.request().principal);
-  VCP_CO_TRY_ASSIGN(asked.after, start_of(exchange.request(), api.views.events));
-  EventStream stream(api, exchange, asked);
+  filter.owner = visible_owner(exchange.request().principal);
+  VCP_CO_TRY_ASSIGN(const auto after, start_of(exchange.request(), api.views.events));
+  EventStream stream(api, exchange, std::move(filter), after);
   co_await stream.run();
   co_return Result<>();
 }
@@ -331,6 +321,7 @@ void add_event_endpoints(Endpoints& endpoints) {
            "If `types` asks for it, `probation` says that a node was caught with a wrong result. "
            "Submitters and readers see the tasks and rounds of their own owner, and all nodes. The "
            "stream starts with the next event or after `Last-Event-ID`, even across a restart. "
+           "The response's own `Last-Event-ID` header lets a client resume before its first event. "
            "`gap` comes first if events after that id are no longer stored. `dropped` comes last "
            "if the client was too slow or its token is no longer valid.",
        .parameters = {kEventTypes, kEventTasks, kEventSet, kTaskTag},

@@ -87,7 +87,7 @@ Async<void> stream_program(InstallerState& api, http::Exchange& exchange,
       return program.file->read_at(sent,
                                    std::min<std::uint64_t>(program.size - sent, kProgramPart));
     };
-    const auto part = co_await api.pools.quick.run(read);
+    const auto part = co_await api.pools.quick.carry_on(read);
     if (!part || part->empty()) co_return;
     const Result<> written = co_await exchange.write(*part);
     if (!written) co_return;

@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nodes.hpp"
 
-#include <fmt/format.h>
-
-#include <algorithm>
-#include <array>
-
 #include "content/routes/content.hpp"
 #include "nodes/node_protocol.hpp"
 #include "rest/authorization.hpp"
@@ -16,7 +11,6 @@
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "vcp/base/json.hpp"
-#include "vcp/base/text/number.hpp"
 #include "vcp/base/text/user_agent.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
@@ -76,17 +70,17 @@ http::Response registration_response(server::Created created, std::string_view t
   return response;
 }
 
+std::string render_with_release(const State& api, const model::Node& node) {
+  if (node.id().value == api.own_node) return render_node(node, kVersion);
+  return render_node(node, api.views.nodes.release_of(node.id()));
+}
+
 namespace {
 
 constexpr Roles kJoining{Role::admin, Role::join, Role::node};
 
 void note_node_release(const State& api, const NodeId& id, const Request& request) {
   api.views.nodes.note_release(id, release_in_user_agent(request.header("User-Agent")));
-}
-
-std::string render_with_release(const State& api, const model::Node& node) {
-  if (node.id().value == api.own_node) return render_node(node, kVersion);
-  return render_node(node, api.views.nodes.release_of(node.id()));
 }
 
 Async<Handled> set_draining(State& api, const Request& request, bool draining) {
@@ -125,84 +119,6 @@ Async<Handled> post_node(State& api, Request& request) {
   if (!is_new) co_return registration_response(std::move(created), "");
   log_change(request, "node " + created.response.subject + " was registered");
   co_return registration_response(std::move(created), secret);
-}
-
-/// The sort order of a node list.
-enum class NodeOrder : std::uint8_t { id, least_healthy, busiest };
-
-std::span<const std::string_view> names_of(NodeOrder) {
-  static constexpr std::array<std::string_view, 3> kNames{"node_id", "health", "load"};
-  return kNames;
-}
-
-constexpr Parameter kNodeStatus{"status", param::Choice<model::NodeStatus>{"NodeStatus"},
-                                "Only nodes in this state."};
-constexpr Parameter kNodeRegion{"region", param::String{}, "Only nodes in this region."};
-constexpr Parameter kOnProbation{"probation", param::Flag{},
-                                 "Whether to list only the nodes that are on probation."};
-constexpr Parameter kNodeType{"type", param::Choice<model::NodeType>{"NodeType"},
-                              "Only nodes of this type."};
-constexpr Parameter kNodeOrder{"sort", param::ChoiceOr<NodeOrder>{NodeOrder::id},
-                               "By id, or with the least healthy or the busiest nodes first."};
-
-/// A node's sort key. The id breaks ties.
-using Position = std::pair<double, std::string_view>;
-
-Position position_of(const model::Node& node, NodeOrder order) {
-  switch (order) {
-    case NodeOrder::id:
-      break;
-    case NodeOrder::least_healthy:
-      return {node.health_score(), node.id().value};
-    case NodeOrder::busiest:
-      return {1 - static_cast<double>(node.leases) / std::max(node.registration.threads, 1U),
-              node.id().value};
-  }
-  return {0, node.id().value};
-}
-
-/// Decodes a cursor, which is "NUMBER ID", or just the id if the list is sorted by id.
-std::optional<Position> read_position(std::string_view cursor, NodeOrder order) {
-  if (order == NodeOrder::id) return Position{0, cursor};
-  const auto number = take_number<Position::first_type>(cursor);
-  if (!number || !cursor.starts_with(' ')) return std::nullopt;
-  return Position{*number, cursor.substr(1)};
-}
-
-Async<Handled> list_nodes(State& api, Request& request, Query query) {
-  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  VCP_CO_TRY_ASSIGN(const auto status, query.get(kNodeStatus));
-  VCP_CO_TRY_ASSIGN(const auto type, query.get(kNodeType));
-  VCP_CO_TRY_ASSIGN(const auto region, query.get(kNodeRegion));
-  VCP_CO_TRY_ASSIGN(const bool on_probation, query.get(kOnProbation));
-  VCP_CO_TRY_ASSIGN(const NodeOrder order, query.get(kNodeOrder));
-  std::optional<Position> after;
-  if (asked.cursor) {
-    after = read_position(*asked.cursor, order);
-    if (!after) co_return bad_cursor("is from a list with a different sort order");
-  }
-
-  std::vector<NodePtr> nodes = api.views.nodes.all();
-  std::erase_if(nodes, [&](const NodePtr& node) {
-    return (after && position_of(*node, order) <= *after) ||
-           (status && node->status() != *status) || (type && node->registration.type != *type) ||
-           (region && node->registration.region != *region) ||
-           (on_probation && !node->is_on_probation());
-  });
-  const std::size_t shown = std::min(nodes.size(), asked.limit);
-  const auto middle = nodes.begin() + static_cast<std::ptrdiff_t>(shown);
-  std::ranges::partial_sort(nodes, middle, {},
-                            [order](const NodePtr& node) { return position_of(*node, order); });
-  Pager pager(asked.limit);
-  for (const NodePtr& node : nodes) {
-    if (pager.end_if_full()) break;
-    const auto [rank, id] = position_of(*node, order);
-    pager.add(render_with_release(api, *node),
-              order == NodeOrder::id ? std::string(id) : fmt::format("{} {}", rank, id),
-              node->commit);
-  }
-  VCP_CO_TRY(co_await api.coordinator.durable(pager.commit()));
-  co_return pager.response(request);
 }
 
 Async<Handled> get_node(State& api, Request& request) {
@@ -273,14 +189,7 @@ void add_node_endpoints(Endpoints& endpoints) {
        .success = {.status = 201, .schema = "Node", .or_existing = true},
        .errors = {409},
        .handler = post_node});
-  endpoints.add({.method = Method::get,
-                 .path = "/api/v1/nodes",
-                 .roles = kReaders,
-                 .summary = "List nodes",
-                 .parameters = {kNodeStatus, kNodeRegion, kNodeType, kNodeOrder, kLimit, kCursor,
-                                kOnProbation},
-                 .success = {.schema = "NodeList", .paged = true},
-                 .handler = list_nodes});
+  add_node_list_endpoint(endpoints);
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/nodes/{id}",
                  .roles = kReaders,

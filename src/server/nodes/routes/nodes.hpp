@@ -4,6 +4,7 @@
 #include <string>
 
 #include "nodes/commands.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/parameter.hpp"
 #include "rest/state.hpp"
 #include "vcp/model/node.hpp"
@@ -32,7 +33,12 @@ inline constexpr Parameter kNodeId{"id", param::String{.named_schema = "NodeId"}
 
 [[nodiscard]] std::string render_node(const model::Node& node, std::string_view release = {});
 
+/// Renders a node with the release that it last named.
+[[nodiscard]] std::string render_with_release(const State& api, const model::Node& node);
+
 /// Returns the schema of the JSON that `render_node` produces.
 [[nodiscard]] Schema node_schema();
+
+void add_node_list_endpoint(Endpoints& endpoints);
 
 }  // namespace vcp::rest

@@ -120,7 +120,7 @@ Async<Result<>> send_partial(State& api, http::Exchange& exchange, const Partial
   Result<> sent = co_await exchange.start(std::move(head), body.size());
   while (sent && part && !part->empty() && check_token(api, exchange.request().principal)) {
     sent = co_await exchange.write(*part);
-    part = co_await api.pools.quick.run(read);
+    part = co_await api.pools.quick.carry_on(read);
   }
   co_return Result<>();
 }

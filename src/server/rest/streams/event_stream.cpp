@@ -28,10 +28,12 @@ Result<std::optional<std::uint64_t>> last_event_id(const http::Request& request)
   return fail_field(std::string(kHeader), "is not a valid event id");
 }
 
-Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<StreamWakeup> wake) {
+Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<StreamWakeup> wake,
+                         std::optional<std::uint64_t> after) {
   http::Response head{.status = 200, .content_type = "text/event-stream", .body = {}};
   head.headers.emplace_back("Cache-Control", "no-store");
   head.headers.emplace_back("X-Accel-Buffering", "no");  // tell proxies not to buffer events
+  if (after) head.headers.emplace_back("Last-Event-ID", std::to_string(*after));
   const Result<> started = co_await exchange.start(std::move(head), std::nullopt);
   if (!started) co_return false;
   const Executor executor = co_await asio::this_coro::executor;

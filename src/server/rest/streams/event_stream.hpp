@@ -30,9 +30,9 @@ struct StreamWakeup {
 };
 
 /// Sends the response header of a stream. Returns false if the client has disconnected. Afterwards,
-/// `wake` is signalled when the stream must close.
-[[nodiscard]] Async<bool> start_events(http::Exchange& exchange,
-                                       std::shared_ptr<StreamWakeup> wake);
+/// `wake` is signalled when the stream must close. `after` is the id that the first event follows.
+[[nodiscard]] Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<StreamWakeup> wake,
+                                       std::optional<std::uint64_t> after = {});
 
 /// Appends an event to `out`. `data` must be a single line, as all our JSON is.
 void append_block(std::string& out, std::string_view name, std::string_view data);

@@ -64,7 +64,8 @@ Async<Handled> delete_set(State& api, http::Request& request) {
 }
 
 Async<Handled> delete_sets(State& api, http::Request& request, Query query) {
-  VCP_CO_TRY_ASSIGN(const auto scope, deletion_scope(request, query, {kSetName.name}));
+  VCP_CO_TRY_ASSIGN(const auto scope,
+                    deletion_scope(request, query, query.find(kSetName.name).has_value()));
   VCP_CO_TRY_ASSIGN(const auto name, query.get(kSetName));
 
   SetsOutcome outcome;

@@ -108,11 +108,7 @@ Async<Handled> delete_task(State& api, http::Request& request) {
 }
 
 Async<Handled> delete_tasks(State& api, http::Request& request, Query query) {
-  const std::initializer_list<std::string_view> filters{
-      kTaskStatus.name,   kTaskType.name,     kTaskModule.name,    kTaskName.name,
-      kTaskTag.name,      kCreatedAfter.name, kCreatedBefore.name, kTaskNode.name,
-      kNameContains.name, kUpdatedAfter.name, kUpdatedBefore.name};
-  VCP_CO_TRY_ASSIGN(auto scope, deletion_scope(request, query, filters));
+  VCP_CO_TRY_ASSIGN(auto scope, deletion_scope(request, query, has_bulk_filter(query)));
   VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
   VCP_CO_TRY_ASSIGN(
       const auto outcome,

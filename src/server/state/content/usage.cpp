@@ -5,6 +5,7 @@
 
 #include "records/keys.hpp"
 #include "records/records.hpp"
+#include "state/keys_after.hpp"
 #include "usage_records.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/logging.hpp"
@@ -59,6 +60,11 @@ std::uint64_t Usage::of(std::string_view owner) const {
 Usage::ByOwner Usage::all() const {
   const MutexLock lock(mutex_);
   return bytes_;
+}
+
+std::vector<std::string> Usage::owners(const std::string& after, std::size_t count) const {
+  const MutexLock lock(mutex_);
+  return keys_after(bytes_, after, count);
 }
 
 Holding Usage::holding(std::string_view owner, const Digest& digest) const {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
@@ -37,6 +38,7 @@ class Usage {
 
   [[nodiscard]] std::uint64_t of(std::string_view owner) const;
   [[nodiscard]] ByOwner all() const;
+  [[nodiscard]] std::vector<std::string> owners(const std::string& after, std::size_t count) const;
 
   /// Returns the holding as of the latest commit, durable or not. May read from the store.
   [[nodiscard]] Holding holding(std::string_view owner, const Digest& digest) const;

@@ -24,33 +24,26 @@ std::string key_of(std::uint64_t number) {
 
 }  // namespace
 
-bool EventFilter::admits(const Event& event) const {
-  const auto is_owned = [this](const std::string& by) { return !owner || *owner == by; };
-  if (const auto* task = std::get_if<Event::OfTask>(&event.subject)) {
-    return tasks && is_owned(task->owner) &&
-           (task_ids.empty() || std::ranges::binary_search(task_ids, task->task));
-  }
-  if (const auto* round = std::get_if<Event::OfRound>(&event.subject)) {
-    return rounds && is_owned(round->owner);
-  }
-  return std::holds_alternative<Event::OfProbation>(event.subject) ? probations : nodes;
-}
-
 EventLog::EventLog(std::size_t keep) : keep_(std::max<std::size_t>(keep, 1)) {}
 
 // --- Readers
 
 EventLog::Page EventLog::read(std::uint64_t after, const EventFilter& filter,
                               std::size_t max) const {
+  return read_for(nullptr, after, filter, max);
+}
+
+EventLog::Page EventLog::read_for(Audience::Reader* reader, std::uint64_t after,
+                                  const EventFilter& filter, std::size_t max) const {
   const SharedLock lock(mutex_);
   const std::uint64_t first = std::max(after + 1, first_);
   Page page{.events = {}, .reached = first - 1, .first = first};
   std::size_t examined = 0;
-  for (std::uint64_t number = first; number <= shown_; ++number) {
+  for (std::uint64_t number = first; number <= shown_; number = page.reached + 1) {
     if (++examined > kMaxEventsSeen || page.events.size() == max) break;
     const Event& event = events_[number - first_];
     if (filter.admits(event)) page.events.emplace_back(number, event);
-    page.reached = number;
+    page.reached = reader ? std::min(shown_, audience_->next_after(*reader, number) - 1) : number;
   }
   return page;
 }
@@ -60,25 +53,24 @@ std::uint64_t EventLog::newest() const {
   return shown_;
 }
 
-EventLog::Subscription::Subscription(const EventLog& log, std::shared_ptr<Signal> more)
-    : readers_(log.readers_), more_(std::move(more)) {
-  const MutexLock lock(readers_->mutex);
-  readers_->signals.insert(more_);
+EventLog::Subscription::Subscription(const EventLog& log, const EventFilter& filter,
+                                     std::shared_ptr<Signal> more)
+    : log_(log), audience_(log.audience_), reader_{.more = std::move(more)} {
+  const SharedLock lock(log.mutex_);
+  audience_->add(reader_, filter, log.first_ + log.events_.size() - 1);
 }
 
-EventLog::Subscription::~Subscription() {
-  const MutexLock lock(readers_->mutex);
-  readers_->signals.erase(more_);
+EventLog::Subscription::~Subscription() { audience_->remove(reader_); }
+
+std::uint64_t EventLog::Subscription::skip(std::uint64_t position) {
+  const std::uint64_t newest = log_.newest();  // first, so that all up to it have been addressed
+  return std::max(position, std::min(newest, audience_->next_after(reader_, position) - 1));
 }
 
-void EventLog::Subscription::count_dropped() { ++readers_->dropped; }
-
-std::size_t EventLog::subscriptions() const {
-  const MutexLock lock(readers_->mutex);
-  return readers_->signals.size();
+EventLog::Page EventLog::Subscription::read(std::uint64_t after, const EventFilter& filter,
+                                            std::size_t max) {
+  return log_.read_for(&reader_, after, filter, max);
 }
-
-std::uint64_t EventLog::dropped_readers() const { return readers_->dropped; }
 
 // --- The writer
 
@@ -101,6 +93,7 @@ Result<> EventLog::load(const store::Backend& backend) {
   VCP_TRY(backend.scan(Table::events, "", "", store::Order::ascending, visit));
   const MutexLock lock(mutex_);
   shown_ = first_ + events_.size() - 1;
+  audience_->wake(shown_);
   return damage;
 }
 
@@ -113,12 +106,14 @@ Result<> EventLog::renumber(const store::Backend& backend, store::Batch& batch, 
   return backend.scan(Table::events, "", "", store::Order::ascending, visit);
 }
 
-std::uint64_t EventLog::append(store::Batch& batch, Events events) {
+std::uint64_t EventLog::append(store::Batch& batch, Events events,
+                               std::span<const model::TaskSpec* const> specs) {
   const std::string record = encode(events);
   const MutexLock lock(mutex_);
   const std::uint64_t number = first_ + events_.size();
   batch.put(Table::events, key_of(number), record);
   records_.push_back(number);
+  audience_->address(number, events, specs);
   add(std::move(events));
   // Always keep the newest record, because numbering continues from it after a restart.
   while (records_.size() > 1 && records_[1] <= first_) {
@@ -134,8 +129,7 @@ void EventLog::show(std::uint64_t newest) {
     if (newest <= shown_) return;
     shown_ = newest;
   }
-  const MutexLock lock(readers_->mutex);
-  for (const auto& more : readers_->signals) more->set();
+  audience_->wake(newest);
 }
 
 /// Appends the events, and discards the oldest ones if there are more than `keep_`.

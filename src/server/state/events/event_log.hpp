@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <optional>
-#include <set>
 #include <span>
-#include <string>
 #include <utility>
 #include <vector>
 
+#include "audience.hpp"
+#include "event_filter.hpp"
 #include "records/records.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/system/mutex.hpp"
@@ -21,23 +19,9 @@
 
 namespace vcp::server {
 
-/// Selects events for a reader.
-struct EventFilter {
-  std::optional<std::string> owner = {};  ///< applies to tasks and rounds; unset for all
-  bool tasks = true;
-  bool nodes = true;
-  bool rounds = true;
-  bool probations = false;  ///< only on request, because older clients do not know the type
-  std::span<const TaskId> task_ids = {};  ///< sorted; empty for all tasks
-
-  [[nodiscard]] bool admits(const Event& event) const;
-};
-
 /// The most recent events, numbered from 1 without gaps, even across restarts. The writer stores
 /// each cycle's events in its batch. Readers see only durable events and are woken for new ones.
 class EventLog {
-  struct Readers;
-
  public:
   /// Keeps the newest `keep` events, at least one.
   explicit EventLog(std::size_t keep);
@@ -57,25 +41,34 @@ class EventLog {
   /// Returns the number of the last durable event, or 0 if there is none.
   [[nodiscard]] std::uint64_t newest() const;
 
-  /// A subscription that sets the signal `more` whenever there are new events. May outlive the log.
+  /// Sets the signal `more` whenever there are new events that the filter may admit. It may be
+  /// destroyed after the log.
   class Subscription {
    public:
-    Subscription(const EventLog& log, std::shared_ptr<Signal> more);
+    Subscription(const EventLog& log, const EventFilter& filter, std::shared_ptr<Signal> more);
     Subscription(const Subscription&) = delete;
     Subscription& operator=(const Subscription&) = delete;
     ~Subscription();
 
+    /// Returns the position after passing the durable events that cannot concern this reader.
+    /// Positions must never go back, here or in `read`.
+    [[nodiscard]] std::uint64_t skip(std::uint64_t position);
+
+    /// Works like EventLog::read, but looks only at the events that may concern this reader.
+    [[nodiscard]] Page read(std::uint64_t after, const EventFilter& filter, std::size_t max);
+
     /// Counts a reader that was dropped.
-    void count_dropped();
+    void count_dropped() { audience_->count_dropped(); }
 
    private:
-    std::shared_ptr<Readers> readers_;
-    std::shared_ptr<Signal> more_;
+    const EventLog& log_;
+    std::shared_ptr<Audience> audience_;
+    Audience::Reader reader_;
   };
 
   /// The number of current readers, and the number of readers dropped so far.
-  [[nodiscard]] std::size_t subscriptions() const;
-  [[nodiscard]] std::uint64_t dropped_readers() const;
+  [[nodiscard]] std::size_t subscriptions() const { return audience_->size(); }
+  [[nodiscard]] std::uint64_t dropped_readers() const { return audience_->dropped(); }
 
   // --- Only for the writer.
 
@@ -87,23 +80,21 @@ class EventLog {
                                          std::uint64_t by);
 
   /// Numbers the events, adds them to the batch, and removes old events from the store. Returns
-  /// the number of the last event.
-  std::uint64_t append(store::Batch& batch, Events events);
+  /// the number of the last event. For `specs`, see Audience::address.
+  std::uint64_t append(store::Batch& batch, Events events,
+                       std::span<const model::TaskSpec* const> specs = {});
 
   /// Makes events up to this number visible to readers. Thread-safe.
   void show(std::uint64_t newest);
 
  private:
-  struct Readers {
-    Mutex mutex;
-    std::set<std::shared_ptr<Signal>> signals VCP_GUARDED_BY(mutex);
-    std::atomic<std::uint64_t> dropped = 0;
-  };
-
+  /// Looks at every event if `reader` is null.
+  [[nodiscard]] Page read_for(Audience::Reader* reader, std::uint64_t after,
+                              const EventFilter& filter, std::size_t max) const;
   void add(Events events) VCP_REQUIRES(mutex_);
 
   const std::size_t keep_;
-  const std::shared_ptr<Readers> readers_ = std::make_shared<Readers>();
+  const std::shared_ptr<Audience> audience_ = std::make_shared<Audience>();  // locked after mutex_
 
   mutable SharedMutex mutex_;
   std::deque<Event> events_ VCP_GUARDED_BY(mutex_);

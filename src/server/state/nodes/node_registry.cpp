@@ -39,6 +39,23 @@ std::vector<NodePtr> NodeRegistry::all() const {
   return copy;
 }
 
+std::vector<NodePtr> NodeRegistry::list(
+    const std::string& after, std::size_t count,
+    const std::function<bool(const model::Node&)>& admits) const {
+  const CopyTimer timer;
+  std::vector<NodePtr> copy;
+  {
+    const SharedLock lock(mutex_);
+    auto id = sorted_ids_.upper_bound(after);
+    for (; id != sorted_ids_.end() && copy.size() < count; ++id) {
+      const NodePtr& node = nodes_[index_.at(NodeId{*id})];
+      if (admits(*node)) copy.push_back(node);
+    }
+  }
+  observe_(timer.finish("nodes", copy));
+  return copy;
+}
+
 void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
                          std::span<const NodeId> removed) {
   if (changes.empty() && removed.empty()) return;
@@ -49,6 +66,7 @@ void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
     if (found == index_.end()) continue;
     const std::size_t hole = found->second;
     index_.erase(found);
+    sorted_ids_.erase(id.value);
     releases_.erase(id);
     if (hole + 1 != nodes_.size()) {
       nodes_[hole] = std::move(nodes_.back());
@@ -60,6 +78,7 @@ void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
     const auto [at, fresh] = index_.try_emplace(change.record->id(), nodes_.size());
     if (fresh) {
       nodes_.push_back(change.record);
+      sorted_ids_.insert(change.record->id().value);
     } else {
       nodes_[at->second] = change.record;
     }
@@ -68,10 +87,15 @@ void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
 
 void NodeRegistry::assign(std::vector<NodePtr> nodes) {
   std::unordered_map<NodeId, std::size_t> index;
-  for (std::size_t i = 0; i < nodes.size(); ++i) index.emplace(nodes[i]->id(), i);
+  std::set<std::string> sorted_ids;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    index.emplace(nodes[i]->id(), i);
+    sorted_ids.insert(nodes[i]->id().value);
+  }
   const MutexLock lock(mutex_);
   nodes_.swap(nodes);
   index_.swap(index);
+  sorted_ids_.swap(sorted_ids);
 }
 
 }  // namespace vcp::server

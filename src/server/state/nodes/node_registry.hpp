@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,6 +38,11 @@ class NodeRegistry {
   /// Returns all nodes, in no particular order.
   [[nodiscard]] std::vector<model::NodePtr> all() const;
 
+  /// Returns the first `count` nodes after the id `after` that `admits` accepts, sorted by id.
+  [[nodiscard]] std::vector<model::NodePtr> list(
+      const std::string& after, std::size_t count,
+      const std::function<bool(const model::Node&)>& admits) const;
+
   /// Applies a cycle's changes. Only the writer may call this.
   void apply(std::span<const scheduler::Change<model::NodePtr>> changes,
              std::span<const NodeId> removed);
@@ -48,6 +55,7 @@ class NodeRegistry {
   mutable SharedMutex mutex_;
   std::vector<model::NodePtr> nodes_ VCP_GUARDED_BY(mutex_);  // dense, so that copying is quick
   std::unordered_map<NodeId, std::size_t> index_ VCP_GUARDED_BY(mutex_);
+  std::set<std::string> sorted_ids_ VCP_GUARDED_BY(mutex_);
   mutable std::unordered_map<NodeId, std::string> releases_ VCP_GUARDED_BY(mutex_);
 };
 

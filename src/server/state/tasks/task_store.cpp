@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <unordered_set>
+#include <utility>
 
 #include "records/records.hpp"
+#include "state/keys_after.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/try.hpp"
 
@@ -14,7 +16,7 @@ namespace {
 using model::Task;
 using model::TaskPtr;
 
-/// The maximum number of records that one call scans for matches.
+/// The maximum number of records that one call scans for matches. In memory, it is for each owner.
 constexpr std::size_t kMaxScanned = 10'000;
 
 /// The maximum number of record bytes that one call reads from the store.
@@ -84,12 +86,14 @@ Result<std::vector<TaskId>> read_member_ids(const store::Backend& backend,
 
 }  // namespace
 
+TaskPtr TaskStore::find_in_memory(const TaskId& id) const {
+  const SharedLock lock(mutex_);
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() ? nullptr : found->second;
+}
+
 Result<TaskPtr> TaskStore::find(const TaskId& id) const {
-  {
-    const SharedLock lock(mutex_);
-    const auto found = by_id_.find(id);
-    if (found != by_id_.end()) return found->second;
-  }
+  if (TaskPtr task = find_in_memory(id)) return task;
   VCP_TRY_ASSIGN(const auto stored, backend_.get(store::Table::finished, id.view()));
   if (!stored) return nullptr;
   VCP_TRY_ASSIGN(auto task, decode_task(*stored));
@@ -189,30 +193,26 @@ TaskStore::Walk TaskStore::walk_memory(const TaskFilter& filter,
                                        const std::optional<TaskId>& before,
                                        std::size_t limit) const {
   const CopyTimer timer;
-  Walk all;
+  Walk walk;
   {
     const SharedLock lock(mutex_);
-    for (const auto& [owner, tasks] : by_owner_) {
-      if (filter.owner && *filter.owner != owner) continue;
-      Walk walk = walk_owner(by_id_, tasks, filter, before, limit);
-      if (!walk.exhausted && (all.exhausted || walk.reached > all.reached)) {
-        all.exhausted = false;
-        all.reached = walk.reached;
-      }
-      std::ranges::move(walk.tasks, std::back_inserter(all.tasks));
+    if (!filter.owner) {
+      walk = walk_ids(by_id_, ids_, filter, before, limit, kMaxScanned * by_owner_.size());
+    } else if (const auto owned = by_owner_.find(*filter.owner); owned != by_owner_.end()) {
+      walk = walk_ids(by_id_, owned->second, filter, before, limit, kMaxScanned);
     }
   }
-  observe_(timer.finish("tasks", all.tasks));
-  return all;
+  observe_(timer.finish("tasks", walk.tasks));
+  return walk;
 }
 
-/// Scans one owner's tasks in memory.
-TaskStore::Walk TaskStore::walk_owner(const ById& by_id, const Ids& tasks, const TaskFilter& filter,
-                                      const std::optional<TaskId>& before, std::size_t limit) {
+TaskStore::Walk TaskStore::walk_ids(const ById& by_id, const Ids& tasks, const TaskFilter& filter,
+                                    const std::optional<TaskId>& before, std::size_t limit,
+                                    std::size_t max_scanned) {
   Walk walk;
   std::size_t examined = 0;
   tasks.descend(before ? &*before : nullptr, [&](const TaskId& id) {
-    if (++examined > kMaxScanned || walk.tasks.size() > limit) {
+    if (++examined > max_scanned || walk.tasks.size() > limit) {
       walk.exhausted = false;
       return false;
     }
@@ -300,13 +300,17 @@ Result<bool> TaskStore::summarise_zone() const {
   return true;
 }
 
-std::map<std::string, std::size_t> TaskStore::count_active() const {
-  std::map<std::string, std::size_t> counts;
+std::size_t TaskStore::count_active(const std::optional<std::string>& owner) const {
   const SharedLock lock(mutex_);
-  for (const auto& [owner, tasks] : by_owner_) counts[owner] = tasks.size();
-  for (const TaskPtr& task : ended_) --counts[task->spec->owner];
-  std::erase_if(counts, [](const auto& entry) { return entry.second == 0; });
-  return counts;
+  if (!owner) return by_id_.size() - ended_.size();
+  const auto found = active_.find(*owner);
+  return found == active_.end() ? 0 : found->second;
+}
+
+std::vector<std::string> TaskStore::active_owners(const std::string& after,
+                                                  std::size_t count) const {
+  const SharedLock lock(mutex_);
+  return keys_after(active_, after, count);
 }
 
 void TaskStore::apply(std::span<const scheduler::TaskChange> changes, std::uint64_t durable) {
@@ -354,7 +358,9 @@ void TaskStore::forget(std::span<const TaskId> ids, std::uint64_t commit) {
 void TaskStore::assign(const std::vector<TaskPtr>& active) {
   const MutexLock lock(mutex_);
   by_id_.clear();
+  ids_ = {};
   by_owner_.clear();
+  active_.clear();
   for (const TaskPtr& task : ended_) zones_.add(*task);
   ended_.clear();
   for (const TaskPtr& task : active) put(task);
@@ -362,13 +368,23 @@ void TaskStore::assign(const std::vector<TaskPtr>& active) {
 
 /// Adds or replaces a task in memory.
 void TaskStore::put(const TaskPtr& task) {
-  const bool fresh = by_id_.insert_or_assign(task->id, task).second;
-  if (fresh) by_owner_[task->spec->owner].insert(task->id);
+  const std::string& owner = task->spec->owner;
+  const TaskPtr old = std::exchange(by_id_[task->id], task);
+  if (!old) {
+    ids_.insert(task->id);
+    by_owner_[owner].insert(task->id);
+  }
+  const bool is_active = !is_final(task->status);
+  if (is_active == (old && !is_final(old->status))) return;
+  std::size_t& count = active_[owner];
+  count = is_active ? count + 1 : count - 1;
+  if (count == 0) active_.erase(owner);
 }
 
 /// Removes a task from memory.
 void TaskStore::drop(const TaskPtr& task) {
   by_id_.erase(task->id);
+  ids_.erase(task->id);
   const auto owned = by_owner_.find(task->spec->owner);
   VCP_CHECK(owned != by_owner_.end());
   owned->second.erase(task->id);

@@ -48,6 +48,9 @@ class TaskStore {
   /// Returns the task, or null if it does not exist.
   [[nodiscard]] Result<model::TaskPtr> find(const TaskId& id) const;
 
+  /// Returns the task if that needs no disk I/O, and otherwise null.
+  [[nodiscard]] model::TaskPtr find_in_memory(const TaskId& id) const;
+
   /// Returns a task that this proof completed, optionally limited to one owner, or null.
   [[nodiscard]] Result<model::TaskPtr> find_proven(const Digest& proof,
                                                    const std::optional<std::string>& owner) const;
@@ -68,8 +71,12 @@ class TaskStore {
   /// there is none left, or if another thread is doing this. Blocks on disk I/O.
   [[nodiscard]] Result<bool> summarise_zone() const;
 
-  /// Returns the number of unfinished tasks of each owner that has any.
-  [[nodiscard]] std::map<std::string, std::size_t> count_active() const;
+  /// Returns the number of unfinished tasks of one owner, or of all.
+  [[nodiscard]] std::size_t count_active(const std::optional<std::string>& owner) const;
+
+  /// Returns the next owners, by name, that have unfinished tasks.
+  [[nodiscard]] std::vector<std::string> active_owners(const std::string& after,
+                                                       std::size_t count) const;
 
   // Only the writer may call the following methods.
 
@@ -103,9 +110,9 @@ class TaskStore {
   void drop(const model::TaskPtr& task) VCP_REQUIRES(mutex_);
   [[nodiscard]] Walk walk_memory(const TaskFilter& filter, const std::optional<TaskId>& before,
                                  std::size_t limit) const;
-  [[nodiscard]] static Walk walk_owner(const ById& by_id, const Ids& tasks,
-                                       const TaskFilter& filter,
-                                       const std::optional<TaskId>& before, std::size_t limit);
+  [[nodiscard]] static Walk walk_ids(const ById& by_id, const Ids& tasks, const TaskFilter& filter,
+                                     const std::optional<TaskId>& before, std::size_t limit,
+                                     std::size_t max_scanned);
   [[nodiscard]] Result<Walk> walk_store(const TaskFilter& filter, const IdRange& range,
                                         std::size_t limit) const;
 
@@ -114,7 +121,9 @@ class TaskStore {
   ObserveCopy observe_;
   mutable SharedMutex mutex_;
   ById by_id_ VCP_GUARDED_BY(mutex_);
-  std::map<std::string, Ids, std::less<>> by_owner_ VCP_GUARDED_BY(mutex_);
+  Ids ids_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<std::string, Ids> by_owner_ VCP_GUARDED_BY(mutex_);
+  std::map<std::string, std::size_t, std::less<>> active_ VCP_GUARDED_BY(mutex_);  // by owner
   std::deque<model::TaskPtr> ended_ VCP_GUARDED_BY(mutex_);  // in the order they ended
   std::unordered_map<TaskId, std::uint64_t> deleted_;        // deleting commits; writer only
   // A cache, which covers every stored task in its zones that is not also in memory.

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "filter.hpp"
 
+#include <algorithm>
+#include <array>
+
 #include "rest/authorization.hpp"
 #include "vcp/base/try.hpp"
 
@@ -45,6 +48,15 @@ Result<server::TaskFilter> task_filter_of(const Query& query) {
   // The name is a tag without a key. It comes first because it is the most selective.
   if (name) filter.tags.emplace(filter.tags.begin(), "", *name);
   return filter;
+}
+
+bool has_bulk_filter(const Query& query) {
+  constexpr std::array kNames{kTaskStatus.name,    kTaskType.name,     kTaskModule.name,
+                              kTaskName.name,      kTaskTag.name,      kCreatedAfter.name,
+                              kCreatedBefore.name, kTaskNode.name,     kNameContains.name,
+                              kUpdatedAfter.name,  kUpdatedBefore.name};
+  return std::ranges::any_of(kNames,
+                             [&](std::string_view name) { return query.find(name).has_value(); });
 }
 
 Result<std::optional<std::string>> listed_owner(const http::Principal& who, const Query& query) {

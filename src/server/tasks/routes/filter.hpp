@@ -73,6 +73,9 @@ inline constexpr Parameter kFirstOfSets{
 /// Parses all of the filters above except `ids`. Leaves the owner unset.
 [[nodiscard]] Result<server::TaskFilter> task_filter_of(const Query& query);
 
+/// Returns whether the query has one of the filters by which tasks are cancelled or deleted.
+[[nodiscard]] bool has_bulk_filter(const Query& query);
+
 inline constexpr Parameter kTaskOwner{
     "owner", param::String{.named_schema = "Owner", .may_be_empty = false},
     "Only tasks of this owner. Only administrators can name another owner."};

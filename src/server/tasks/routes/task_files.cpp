@@ -178,7 +178,7 @@ Async<Result<>> get_files_archive(State& api, http::Exchange& exchange) {
   const Result<> started = co_await exchange.start(std::move(head), archive.size());
   // If we stop early, the client notices that the body is shorter than its Content-Length.
   while (started && check_token(api, exchange.request().principal)) {
-    const auto part = co_await api.pools.quick.run([&] { return archive.next(); });
+    const auto part = co_await api.pools.quick.carry_on([&] { return archive.next(); });
     if (!part)
       spdlog::error("cannot send the files of a task: {}", unreadable(part.error()).message);
     if (!part || part->empty()) break;

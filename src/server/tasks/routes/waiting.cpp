@@ -6,7 +6,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <map>
+#include <array>
+#include <unordered_map>
 
 #include "engine/scheduler_reader.hpp"
 #include "filter.hpp"
@@ -22,7 +23,10 @@ using scheduler::kPendingReasons;
 using scheduler::WaitReason;
 
 struct WaitingCounts {
-  std::map<std::string, std::map<WaitReason, WaitingGroup>> by_owner = {};
+  using Groups = std::array<WaitingGroup, kPendingReasons.size()>;
+
+  Groups counted = {};  ///< All tasks that were counted.
+  std::unordered_map<std::string, Groups> by_owner = {};
   Time counted_at = {};
 };
 
@@ -56,46 +60,36 @@ std::vector<std::string_view> pending_reason_names() {
   return names;
 }
 
-void add_to_group(WaitingGroup& group, std::uint64_t tasks, Time since) {
-  group.tasks += tasks;
+void count_in(WaitingCounts::Groups& groups, WaitReason reason, Time since) {
+  const auto* const found = std::ranges::find(kPendingReasons, reason);
+  if (found == kPendingReasons.end()) return;  // The task has just started.
+  WaitingGroup& group = groups[static_cast<std::size_t>(found - kPendingReasons.begin())];
+  ++group.tasks;
   group.oldest_since = std::min(group.oldest_since, since);
 }
 
+enum class Counting : std::uint8_t { in_total, by_owner };
+
 /// Counts from the newest task to the oldest, and so ends even while others keep submitting.
-Async<CountedWaits> count_waiting(BacklogState& api, std::vector<std::string> owners) {
+Async<CountedWaits> count_waiting(BacklogState& api, std::optional<std::string> owner,
+                                  Counting counting) {
   auto counts = std::make_shared<WaitingCounts>();
   api.reader.catch_up();
-  for (const std::string& owner : owners) {
-    const server::TaskFilter filter{.owner = owner, .status = model::TaskStatus::pending};
-    auto& groups = counts->by_owner[owner];
-    std::optional<TaskId> before;
-    do {
-      VCP_CO_TRY_ASSIGN(const auto page, api.views.tasks.list(filter, before, kWaitingPerSlice));
-      VCP_CO_TRY_ASSIGN(const auto reasons, co_await api.reader.pending_reasons(page.tasks));
-      for (std::size_t i = 0; i < reasons.size(); ++i) {
-        add_to_group(groups[reasons[i]], 1, page.tasks[i]->updated_at);
-      }
-      before = page.next;
-    } while (before);
-  }
+  const server::TaskFilter filter{.owner = std::move(owner), .status = model::TaskStatus::pending};
+  std::optional<TaskId> before;
+  do {
+    VCP_CO_TRY_ASSIGN(const auto page, api.views.tasks.list(filter, before, kWaitingPerSlice));
+    VCP_CO_TRY_ASSIGN(const auto reasons, co_await api.reader.pending_reasons(page.tasks));
+    for (std::size_t i = 0; i < reasons.size(); ++i) {
+      const model::Task& task = *page.tasks[i];
+      count_in(counts->counted, reasons[i], task.updated_at);
+      if (counting == Counting::in_total) continue;
+      count_in(counts->by_owner[task.spec->owner], reasons[i], task.updated_at);
+    }
+    before = page.next;
+  } while (before);
   counts->counted_at = api.now();
   co_return counts;
-}
-
-/// Returns counts that cover at least the owner, or all owners.
-Async<CountedWaits> recent_waiting_counts(BacklogState& api,
-                                          const std::optional<std::string>& owner) {
-  std::vector<std::string> owners;
-  std::uint64_t unfinished = 0;
-  for (const auto& [name, tasks] : api.views.tasks.count_active()) {
-    owners.push_back(name);
-    if (!owner || name == *owner) unfinished += tasks;
-  }
-  if (unfinished <= kMaxTasksMeasuredAfresh) {
-    return count_waiting(api, owner ? std::vector{*owner} : std::move(owners));
-  }
-  api.waiting.refresh(count_waiting(api, std::move(owners)));
-  return api.waiting.latest();
 }
 
 Async<Handled> get_waiting(BacklogState& api, http::Request& request, Query query) {
@@ -117,17 +111,17 @@ Parsed<WaitReason> PendingReason::parse(std::string_view text) {
 
 Async<Result<WaitingSummary>> summarize_waiting(BacklogState& api,
                                                 const std::optional<std::string>& owner) {
-  VCP_CO_TRY_ASSIGN(const auto counts, co_await recent_waiting_counts(api, owner));
-  WaitingSummary summary{.counted_at = counts->counted_at};
-  for (const WaitReason reason : kPendingReasons) {
-    WaitingGroup sum{.reason = reason};
-    for (const auto& [name, groups] : counts->by_owner) {
-      const auto found = groups.find(reason);
-      if (found == groups.end() || (owner && name != *owner)) continue;
-      add_to_group(sum, found->second.tasks, found->second.oldest_since);
-    }
-    summary.groups.push_back(sum);
+  const bool is_shared = api.views.tasks.count_active(owner) > kMaxTasksMeasuredAfresh;
+  if (is_shared) api.waiting.refresh(count_waiting(api, std::nullopt, Counting::by_owner));
+  auto counting = is_shared ? api.waiting.latest() : count_waiting(api, owner, Counting::in_total);
+  VCP_CO_TRY_ASSIGN(const auto counts, co_await std::move(counting));
+  WaitingCounts::Groups groups = counts->counted;
+  if (is_shared && owner) {
+    const auto found = counts->by_owner.find(*owner);
+    groups = found == counts->by_owner.end() ? WaitingCounts::Groups() : found->second;
   }
+  WaitingSummary summary{{groups.begin(), groups.end()}, counts->counted_at};
+  for (std::size_t i = 0; i < groups.size(); ++i) summary.groups[i].reason = kPendingReasons[i];
   co_return summary;
 }
 

@@ -141,17 +141,12 @@ Result<> check_may_create(const http::Principal& maker, const Token& token) {
   return fail(Code::forbidden, "you can only create tokens for your own owner, " + maker.owner);
 }
 
-/// Returns the tokens that the caller may list and revoke, oldest first.
+/// Returns the tokens that a submitter may list and revoke, oldest first. Their number is bounded.
 std::vector<TokenPtr> managed_tokens(State& api, const http::Principal& who) {
-  const server::TokenRegistry& registry = api.views.tokens;
-  std::vector<TokenPtr> tokens;
-  if (who.role == Role::admin) {
-    tokens = registry.all();
-  } else if (who.token_id) {
-    tokens = registry.descendants(*who.token_id);
-    std::ranges::sort(tokens, {}, &Token::id);
-  }
+  if (!who.token_id) return {};
+  std::vector<TokenPtr> tokens = api.views.tokens.descendants(*who.token_id);
   std::erase_if(tokens, [](const TokenPtr& token) { return token->role == server::kSignInRole; });
+  std::ranges::sort(tokens, {}, &Token::id);
   return tokens;
 }
 
@@ -185,12 +180,20 @@ Async<Handled> post_token(State& api, http::Request& request) {
 Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   VCP_CO_TRY_ASSIGN(const auto roles, query.get(kListedRoles));
-  const std::vector<TokenPtr> tokens = managed_tokens(api, request.principal);
+  const std::string after = asked.cursor.value_or("");
+  const auto admits = [&](const Token& token) {
+    return token.id.view() > after && token.role != server::kSignInRole &&
+           (!roles || roles->contains(role_of(token)));
+  };
+  TokenId first;
+  std::copy_n(after.begin(), std::min(after.size(), first.bytes.size()), first.bytes.begin());
+  const std::vector<TokenPtr> tokens = request.principal.role == Role::admin
+                                           ? api.views.tokens.list(first, asked.limit + 1, admits)
+                                           : managed_tokens(api, request.principal);
   VCP_CO_TRY(co_await api.coordinator.durable_now());
   Pager pager(asked.limit);
   for (const TokenPtr& token : tokens) {
-    if (asked.cursor && token->id.view() <= std::string_view(*asked.cursor)) continue;
-    if (roles && !roles->contains(role_of(*token))) continue;
+    if (!admits(*token)) continue;
     if (pager.end_if_full()) break;
     pager.add(render_token(*token), token->id.view());
   }

@@ -45,7 +45,7 @@ Result<FlJobView> find_fl_job(State& api, const Request& request) {
 
 Async<Handled> show_fl_job(State& api, const Request& request, FlJobView& view) {
   if (!only_client(request.principal)) {
-    api.views.fl_jobs.add_awaited(view, fl_token_holders(api)[view.job->id]);
+    api.views.fl_jobs.add_awaited(view, fl_token_holders(api, view.job->id));
   }
   VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
   co_return json_response(render_fl_job(view, only_client(request.principal).has_value()));
@@ -70,11 +70,9 @@ std::optional<std::string> only_client(const http::Principal& who) {
   return who.subject;
 }
 
-std::map<FlJobId, server::FlRoster::Names> fl_token_holders(State& api) {
-  std::map<FlJobId, server::FlRoster::Names> holders;
-  for (const auto& token : api.views.tokens.all()) {
-    if (token->fl) holders[token->fl->job].insert(token->fl->client);
-  }
+server::FlRoster::Names fl_token_holders(State& api, const FlJobId& job) {
+  server::FlRoster::Names holders;
+  for (const auto& token : api.views.tokens.of_job(job)) holders.insert(token->fl->client);
   return holders;
 }
 

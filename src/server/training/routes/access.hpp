@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 
@@ -48,7 +47,7 @@ inline constexpr Parameter kClientId{
 /// Returns the one client whose data the caller may see, or nothing if it may see them all.
 [[nodiscard]] std::optional<std::string> only_client(const http::Principal& who);
 
-/// Returns the clients for which tokens exist, by job.
-[[nodiscard]] std::map<FlJobId, server::FlRoster::Names> fl_token_holders(State& api);
+/// Returns the job's clients for which tokens exist.
+[[nodiscard]] server::FlRoster::Names fl_token_holders(State& api, const FlJobId& job);
 
 }  // namespace vcp::rest

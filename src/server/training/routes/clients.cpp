@@ -43,8 +43,7 @@ std::map<std::string, FlSite> visible_sites(State& api, const Request& request, 
   const std::string first = page.cursor.value_or("");
   auto sites = api.views.fl_jobs.sites(id, first, page.limit + 1);
   // A client that never announces itself and is always late is known only by its token.
-  auto holders = fl_token_holders(api);
-  for (const std::string& client : holders[id]) {
+  for (const std::string& client : fl_token_holders(api, id)) {
     if (client >= first) sites.try_emplace(client, FlSite{.client = client});
   }
   return sites;

@@ -106,9 +106,8 @@ Async<Handled> list_fl_jobs(State& api, Request& request, Query query) {
   auto jobs =
       api.views.fl_jobs.list(visible_owner(request.principal), state, before, asked.limit + 1);
   std::uint64_t newest = 0;
-  auto holders = fl_token_holders(api);
   for (FlJobView& job : jobs) {
-    api.views.fl_jobs.add_awaited(job, holders[job.job->id]);
+    api.views.fl_jobs.add_awaited(job, fl_token_holders(api, job.job->id));
     newest = std::max(newest, job.commit);
   }
   VCP_CO_TRY(co_await api.coordinator.durable(newest));
@@ -167,7 +166,8 @@ void define_fl_job_schemas(Endpoints& endpoints) {
   endpoints.define("FlJobRequest", request_schema("", FlRequest{}));
   endpoints.define("FlTrainer", request_schema(kTrainer, server::FlTrainer{}));
   endpoints.define("FlStrategy", request_schema("The name of an aggregation rule, together with "
-                                                "its parameters. Responses include the defaults.",
+                                                "its parameters, which are numbers. Responses "
+                                                "include the defaults.",
                                                 fl::Strategy{}));
   endpoints.define("FlPrivacy", request_schema(kPrivacy, fl::Privacy{}));
   endpoints.define("FlRecordPrivacy", request_schema(kRecordPrivacyHelp, fl::RecordPrivacy{}));

@@ -134,7 +134,7 @@ Async<Result<ReceivedUpdate>> receive_update(State& api, Exchange& exchange, con
   server::ReportedMetrics metrics = server::read_metrics(received.layout.metadata);
   if (job.terms.takes_metrics()) update.metrics = std::move(metrics.kept);
   VCP_CO_TRY_ASSIGN(const auto kept_update, co_await server::keep_local(api, update.file.digest));
-  VCP_CO_TRY_ASSIGN(const auto norm, co_await pool.run([&] {
+  VCP_CO_TRY_ASSIGN(const auto norm, co_await pool.carry_on([&] {
     return measure_norm(api, update, model->file, job.terms);
   }));
   update.norm = norm;
