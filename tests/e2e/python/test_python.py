@@ -3,6 +3,7 @@
 
 import asyncio
 import concurrent.futures
+import contextlib
 import copy
 import dataclasses
 import functools
@@ -21,11 +22,13 @@ import pytest
 import ambient_vcp
 from harness import modules
 from harness.fakes.relay import Relay
+from harness.tasks import park
 from harness.wait import eventually
 
 SOURCES = Path(__file__).parents[3] / "clients" / "python" / "src"
 
 NOWHERE = {"requirements": {"labels": {"placed": "never"}}}
+FOREIGN_404 = b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 ECHO = modules.echo().encode()
 ADD = b"""(module (func (export "add") (param i32 i32) (result i32)
   (i32.add (local.get 0) (local.get 1))))"""
@@ -306,6 +309,30 @@ def test_events_follow_a_task(mesh):
     assert seen[0].number < seen[1].number
     again = mesh.events("task", after=seen[0].number)
     assert next(again) == seen[1]
+
+
+def test_a_stream_that_breaks_before_its_first_event_misses_nothing(start_daemon):
+    daemon = start_daemon()
+    with (contextlib.closing(Relay(daemon.port)) as relay,
+          concurrent.futures.ThreadPoolExecutor() as pool,
+          ambient_vcp.Mesh(relay.url, daemon.admin_token) as mesh):
+        first = pool.submit(next, mesh.events("task"))
+        eventually(lambda: b"\nvcp_event_streams 1" in daemon.admin.get("/metrics").body,
+                   "the stream is open")
+        time.sleep(0.5)  # The response's header has to pass the relay.
+        relay.answer(FOREIGN_404)
+        relay.lead_to(daemon.port)
+        missed = park(daemon.admin)["task_id"]
+        relay.answer(None)
+        assert first.result(30).data["task_id"] == missed
+
+
+def test_a_module_is_not_blamed_for_a_foreign_404(server):
+    with (contextlib.closing(Relay(server.port)) as relay,
+          ambient_vcp.Mesh(relay.url, server.admin_token) as mesh):
+        relay.answer(FOREIGN_404)
+        with pytest.raises(ambient_vcp.ApiError, match="not a coordinator"):
+            mesh.run("echo")
 
 
 @pytest.mark.clock

@@ -41,7 +41,7 @@ from .storage import AsyncBlobs, before, delete_many, delete_one
 from .tasks.answers import Answer, Event, NodeInfo, TaskInfo
 from .tasks.arguments import rows, warn_of_replicates
 from .tasks.doubt import warn_of_task
-from .tasks.events import events_of
+from .tasks.events import POSITION, events_of
 from .tasks.logs import LiveLog
 from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .tasks.replicates import EqualReplicates
@@ -521,11 +521,13 @@ class AsyncMesh:
         while True:
             headers = {} if after is None else {"Last-Event-ID": str(after)}
             answer = await self._api.open("GET", path, endless=True, params=params, headers=headers)
+            if after is None and "Last-Event-ID" in answer.headers:
+                after = int(answer.headers["Last-Event-ID"])
             try:
                 async for events in events_of(answer):
                     for event in events:
                         after = event.number or after
-                    yield events
+                    yield [event for event in events if event.kind != POSITION]
             except httpx.TransportError:
                 pass
             finally:

@@ -11,6 +11,8 @@ import httpx
 
 from .answers import Event
 
+POSITION = ""  # The kind of an event that only says how far a quiet stream has come.
+
 
 async def events_of(
     answer: httpx.Response, wanted: re.Pattern[bytes] = re.compile(b"")
@@ -26,7 +28,7 @@ async def events_of(
 
 def _event(block: bytes) -> Event | None:
     fields = dict(line.partition(b": ")[::2] for line in block.split(b"\n"))
-    if b"data" not in fields:
-        return None
     number = int(fields.get(b"id", 0))
+    if b"data" not in fields:
+        return Event(number, POSITION, {}) if number else None
     return Event(number, fields[b"event"].decode(), json.loads(fields[b"data"]))

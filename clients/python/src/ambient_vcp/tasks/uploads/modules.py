@@ -93,7 +93,7 @@ class Modules:
         try:
             module = await self._api.request("GET", f"/modules/{name}")
         except ApiError as error:
-            if error.status != 404:
+            if error.kind != "not_found":  # A proxy's 404 says nothing about the module.
                 raise
             return None
         return IdFromServer(module.json()["module_id"])
