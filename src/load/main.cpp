@@ -22,6 +22,9 @@ void say(const std::string& text) { std::cerr << "vcp-load: " << plain_text(text
 void note_error(Run& run, const Result<>& outcome) {
   if (outcome) return;
   say(outcome.error().message);
+  if (outcome.error().code == Code::unauthenticated) {
+    say("give a token with --token-file, or use --login; VCP_TOKEN is not read");
+  }
   run.errors.push_back(outcome.error().message);
 }
 

@@ -32,6 +32,11 @@ def test_a_node_without_a_token_is_told_where_to_get_one(
     assert "Save a token there" in refusal(programs, *node, "--token-file", tmp_path / "missing")
 
 
+def test_a_load_test_without_a_token_is_told_the_flags(programs: Programs, server: Daemon) -> None:
+    done = programs.run("vcp-load", "steady", "--server", server.url, timeout=60)
+    assert done.returncode != 0 and b"--token-file, or use --login" in done.stderr
+
+
 def test_a_busy_port_is_told_apart_from_other_errors(
     programs: Programs, server: Daemon, tmp_path: Path
 ) -> None:
