@@ -94,10 +94,13 @@ def slow_log(first, last):
     texts = [(64, first.encode()), (128, last.encode())]
     data = " ".join(f'(data (i32.const {at}) "{"".join(f"{chr(92)}{byte:02x}" for byte in text)}")'
                     for at, text in texts)
+    # No processor can overlap these divisions. A recent one counts to a billion in a moment.
     return command(write(2, 64, len(texts[0][1])) + """
     (loop $again
+      (i32.store (i32.const 20)
+        (i32.div_u (i32.const -1) (i32.or (i32.load (i32.const 20)) (i32.const 3))))
       (i32.store (i32.const 16) (i32.add (i32.load (i32.const 16)) (i32.const 1)))
-      (br_if $again (i32.ne (i32.load (i32.const 16)) (i32.const 1500000000))))"""
+      (br_if $again (i32.ne (i32.load (i32.const 16)) (i32.const 500000000))))"""
                    + write(2, 128, len(texts[1][1])), ["fd_write"], data=data)
 
 

@@ -9,7 +9,7 @@ from selenium.webdriver import ActionChains, Keys
 from harness import modules, tasks
 from harness.authority import carrying, fingerprint_of, with_auto_tls
 from harness.expect import ok, problem, status
-from harness.node import registration
+from harness.node import CAPABILITIES, FakeNode, registration
 from harness.tlog import witnessed
 from harness.tlog.witness import Witness, answers
 from harness.tools.browser import Page, start_browser
@@ -84,6 +84,17 @@ def test_an_empty_mesh_runs_the_example_in_a_tab_that_has_no_token(enter, start_
         page.until(lambda: ok(daemon.admin.get("cluster/stats"))["completed_tasks"], "the result")
     page.click("Done")
     page.sees("[9592]")
+
+
+def test_a_task_that_reserves_room_says_where(enter, start_daemon):
+    daemon = start_daemon(args=["--gang-patience-ms", 0])
+    node = FakeNode(daemon, "small", slots=4, capabilities={**CAPABILITIES, "memory_gb": 1})
+    _, large, _ = (tasks.submit(daemon.admin, limits={"memory_mb": mb}) for mb in (500, 900, 300))
+    assert len(node.lease(4)) == 1
+    page = enter(daemon)
+    assert "2 tasks" in page.row("reserved nodes")
+    page.open(f"tasks/{large['task_id']}")
+    page.sees("900 MiB on small,")
 
 
 def test_only_a_tab_that_was_opened_from_a_link_is_signed_in(page, server):
