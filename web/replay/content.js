@@ -4,11 +4,10 @@
 import { contentPath } from "./folder.js";
 import { kMaxBytes, parseList } from "./format.js";
 import { readEach } from "./lanes.js";
+import { isLitter } from "./litter.js";
 
+/** Each listed file may also have a companion, such as the mark of a download. */
 const kMaxOtherFiles = 100_000;
-
-/** The files that desktops and archivers leave behind. */
-const kLitter = /\/(\.DS_Store|Thumbs\.db|desktop\.ini|(\._|\.~lock\.)[^/]*)$/;
 
 /**
  * Records the findings, and gives each task its lists of files.
@@ -80,12 +79,13 @@ class ContentCheck {
       findings.differences.add(`${path}: the browser shows several files under this name`);
     }
     const others = folder.unused();
-    if (others.length > kMaxOtherFiles) {
-      findings.differences.add(`the folder has more than ${kMaxOtherFiles} unlisted files`);
+    const most = kMaxOtherFiles + folder.countListed();
+    if (others.length > most) {
+      findings.differences.add(`the folder has more than ${most} unlisted files`);
     }
-    for (const path of others.slice(0, kMaxOtherFiles)) {
+    for (const path of others.slice(0, most)) {
       const [, name = ""] = path.match(/^results\/([\w-]+\/[\w-]+)(\.stdout$|\/)/) ?? [];
-      if (path.startsWith("results/") && !kLitter.test(path) && !this.#unread.has(name)) {
+      if (path.startsWith("results/") && !isLitter(path, folder) && !this.#unread.has(name)) {
         findings.differences.add(`${path}: it is among the results, but no receipt lists it`);
       } else {
         findings.notes.add(`${path}: the folder does not list it, so it was not checked`);

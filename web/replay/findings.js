@@ -11,8 +11,13 @@ export class Findings {
   gaps = new Set();
   /** @type {Set<string>} */
   notes = new Set();
-  /** @type {Set<string>} The inputs that match no source. */
-  authorsInputs = new Set();
+  /**
+   * The inputs that match no source, each with an earlier task that wrote the same bytes, or "".
+   * @type {Map<string, string>}
+   */
+  authorsInputs = new Map();
+  /** The number of rows that the folder itself marks. */
+  inDoubt = 0;
   weakest = { level: "proof", task: "", reason: "" };
 
   /** The hash of the manifest. */

@@ -41,6 +41,18 @@ export class Folder {
     return this.#files.has(path);
   }
 
+  /**
+   * Returns whether a file has been asked for.
+   * @param {string} path
+   */
+  lists(path) {
+    return this.#used.has(path);
+  }
+
+  countListed() {
+    return this.#used.size;
+  }
+
   /** Returns the paths of the files that nothing has asked for. */
   unused() {
     const paths = [...this.#files.keys()].filter((path) => !this.#used.has(path));
@@ -76,9 +88,9 @@ export class Folder {
 
   /** @param {string} path */
   open(path, most = Infinity) {
+    this.#used.add(path);
     const file = this.#files.get(path);
     if (!file) throw new Gap("it is missing");
-    this.#used.add(path);
     if (file.size > most) throw new Error(`it is larger than ${bytes(most)}`);
     return file;
   }

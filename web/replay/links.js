@@ -94,15 +94,21 @@ function matchInputs(findings, { receipt, label, given }, sources, outputs) {
     if (shared.length > 0) continue;
     findings.notes.add(`${label}: its source ${source.label} matches none of its inputs`);
   }
-  /** @type {(what: string, content: Check.Hashed) => unknown} */
-  const listAsAuthors = (what, { size, sha256 }) =>
-    findings.authorsInputs.add(`${what} (${plural(size, "byte")}, ${sha256})`);
+  /**
+   * Steps of `vcp exec` pass files and output through the author's disk, which no receipt records.
+   * @type {(what: string, content: Check.Hashed) => void}
+   */
+  const listAsAuthors = (what, { size, sha256 }) => {
+    const input = `${what} (${plural(size, "byte")}, ${sha256})`;
+    const writer = outputs.files.before(receipt, sha256) ?? outputs.printed.before(receipt, sha256);
+    if (!writer || size === 0) findings.authorsInputs.set(input, "");
+    else if (!findings.authorsInputs.has(input)) findings.authorsInputs.set(input, writer.label);
+  };
   if (isHashed(receipt.input) && receipt.input.size > 0)
     listAsAuthors("standard input", receipt.input);
   for (const file of given) {
     const { path, sha256 } = file;
-    const mayBeOmitted =
-      receipt.sources_omitted && outputs.existedAt(sha256, completionOf(receipt));
+    const mayBeOmitted = receipt.sources_omitted && outputs.files.before(receipt, sha256);
     if (matched.has(sha256) || mayBeOmitted) ++findings.counts.matchedInputs;
     else listAsAuthors(`/${path}`, file);
   }
@@ -111,20 +117,46 @@ function matchInputs(findings, { receipt, label, given }, sources, outputs) {
 /** @type {(receipt: Check.Json) => string} */
 const completionOf = ({ completed_at: time }) => (isText(time) ? time : "");
 
-/** An index of the files that the tasks wrote. */
+/** The task that first wrote each content. */
+class FirstWriters {
+  /** @type {Map<string, ExportedTask>} */
+  #first = new Map();
+
+  /**
+   * @param {string} hash
+   * @param {ExportedTask} writer
+   */
+  add(hash, writer) {
+    const first = this.#first.get(hash);
+    if (first && completionOf(first.receipt) <= completionOf(writer.receipt)) return;
+    this.#first.set(hash, writer);
+  }
+
+  /**
+   * Returns it only if it completed before the reader. A later one may only have copied it.
+   * @param {Check.Json} reader
+   * @param {string} hash
+   */
+  before(reader, hash) {
+    const first = this.#first.get(hash);
+    return first && completionOf(first.receipt) < completionOf(reader) ? first : undefined;
+  }
+}
+
+/** An index of what the tasks wrote. */
 class Outputs {
+  files = new FirstWriters();
+  printed = new FirstWriters();
   /** @type {Map<ExportedTask, Set<string>>} */
   #byTask = new Map();
-  /** @type {Map<string, string>} The time at which each hash was first written. */
-  #earliest = new Map();
 
   /** @param {ExportedTask[]} tasks */
   constructor(tasks) {
     for (const task of tasks) {
       const hashes = new Set(task.written.map((file) => file.sha256));
-      const time = completionOf(task.receipt);
       this.#byTask.set(task, hashes);
-      for (const hash of hashes) if (!this.existedAt(hash, time)) this.#earliest.set(hash, time);
+      for (const hash of hashes) this.files.add(hash, task);
+      this.printed.add(task.receipt.output.sha256, task);
     }
   }
 
@@ -138,13 +170,5 @@ class Outputs {
     const written = this.#byTask.get(task) ?? new Set();
     const [few, many] = written.size < hashes.size ? [written, hashes] : [hashes, written];
     return [...few].filter((hash) => many.has(hash));
-  }
-
-  /**
-   * @param {string} hash
-   * @param {string} time
-   */
-  existedAt(hash, time) {
-    return (this.#earliest.get(hash) ?? time) < time;
   }
 }

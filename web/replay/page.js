@@ -9,6 +9,7 @@ import { Folder } from "./folder.js";
 import { isHash } from "./json.js";
 import { replayFolder } from "./replay.js";
 import { reportAsText, reportOf } from "./report.js";
+import { resultsSection } from "./results.js";
 import { verifyFolder } from "./verify.js";
 
 const kShownLines = 50;
@@ -103,6 +104,7 @@ function showReport(report, folder) {
       outcome.state === "holds" && makeButton("Save the checked results", saveResults),
     ),
   );
+  if (outcome.state === "holds") byId("report").append(resultsSection(folder.results()));
 }
 
 /** @param {Verdict} verdict */

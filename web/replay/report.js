@@ -22,6 +22,7 @@ export function reportOf(findings, question) {
   const lists = [
     { title: "Differences", lines: printable(findings.differences) },
     { title: "Not checked", lines: printable(findings.gaps) },
+    { title: "In doubt", lines: doubtLines(findings) },
   ];
   if (counts.tasks > 0) {
     verdicts.unshift(replayVerdict(findings, question), logVerdict(findings, question));
@@ -64,11 +65,11 @@ function outcomeOf({ differences, gaps, counts }, { replays, cited, policy }) {
       "Replay it, or enter the cited hash or the key.";
     return { state: "open", title, text };
   }
-  const scope = counts.notDrawn > 0 ? " in the sample" : "";
+  const scope = counts.notDrawn > 0 ? " in the sample" : " in the results below";
   return {
     state: "holds",
     title: `No difference was found${replays ? scope : ", but nothing was replayed"}`,
-    text: "Each task has a receipt, which is the record of its run. The programs, inputs and results that the browser handed over match these receipts. A browser hides links and some unusual names, so the folder may show you other files in results/. To read exactly what was checked, save the checked results below.",
+    text: "Each task has a receipt, which is the record of its run. The programs, inputs and results that the browser handed over match these receipts. A browser hides links and some unusual names, so the folder may hold other files, which were not checked. Read the results on this page, or save them from here.",
   };
 }
 
@@ -123,21 +124,36 @@ function hashVerdict({ hash, differences }, { cited }) {
 }
 
 /** @param {Findings} findings */
+function doubtLines({ inDoubt }) {
+  if (inDoubt === 0) return [];
+  const marked = `The folder itself marks ${plural(inDoubt, "row")} of index.csv as in doubt.`;
+  return [`${marked} That is the author’s word, and changes no verdict.`];
+}
+
+/** @param {Findings} findings */
 function inputLines({ authorsInputs, counts: { matchedInputs } }) {
-  const lines = printable(authorsInputs).map((input) => `From the author: ${input}`);
+  const lines = printable(
+    Array.from(authorsInputs, ([input, writer]) => {
+      const equal = `, equal to a result of the earlier ${writer}; equal bytes are all that this shows`;
+      return `From the author: ${input}${writer && equal}`;
+    }),
+  );
   const matched = `From earlier tasks in the folder, by their receipts: ${plural(matchedInputs, "file")}`;
   return matchedInputs > 0 ? [matched, ...lines] : lines;
 }
 
-/**
- * Sorts lines, and spells out the characters with which a stranger's text could add a line or
- * reorder one.
- * @param {Iterable<string>} lines
- */
+/** @param {Iterable<string>} lines */
 function printable(lines) {
+  const shown = Array.from(lines, (line) => spelled(line.slice(0, kMaxLineLength)));
+  return shown.sort(new Intl.Collator("en", { numeric: true }).compare);
+}
+
+/**
+ * Spells out the characters with which a stranger's text could add a line or reorder one.
+ * @param {string} text
+ */
+export function spelled(text) {
   /** @param {string} character */
   const spell = (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`;
-  return Array.from(lines, (line) =>
-    line.slice(0, kMaxLineLength).replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, spell),
-  ).sort(new Intl.Collator("en", { numeric: true }).compare);
+  return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, spell);
 }

@@ -7,6 +7,7 @@ import { Gap } from "./findings.js";
 import { kDocuments, kMaxBytes, parseEvidence, parseManifest, whyNotReplayable } from "./format.js";
 import { readEach } from "./lanes.js";
 import { checkLinks } from "./links.js";
+import { countInDoubt } from "./marks.js";
 
 const kManifest = "manifest.json";
 
@@ -27,7 +28,10 @@ export async function verifyFolder(checking, { cited, policy }) {
   }
   for (const path of kDocuments) {
     const expected = { sha256: manifest.documents[path], most: kMaxBytes.document };
-    await findings.attempt(path, () => folder.compare(path, expected));
+    await findings.attempt(path, async () => {
+      await folder.compare(path, expected);
+      if (path === "index.csv") findings.inDoubt = await countInDoubt(folder.open(path));
+    });
   }
   const read = await readEach(checking, "Checking the receipts…", manifest.tasks, (entry) =>
     readTask(checking, entry, policy),

@@ -104,6 +104,7 @@ struct TaskInfo {
   std::string repaired_as;
   std::string retried_as;
   std::string reused_from;
+  std::string name;
   void describe(auto visit) { visit("task_id", task_id, "status", status, "proof_id", proof_id,
     "set_id", set_id, "run_progress", run_progress, "next_segment", next_segment, "retry_id",
     retry_id, "suspect", suspect, "set_index", set_index, "segments", segments, "segment_index",
@@ -111,7 +112,7 @@ struct TaskInfo {
     assigned_nodes, "answers", answers, "result", result, "failure", failure,
     "unsafe_development_key", unsafe_development_key, "checkpoints", checkpoints, "suspect_inputs",
     suspect_inputs, "suspect_sources", suspect_sources, "repair_of", repair_of, "repaired_as",
-    repaired_as, "retried_as", retried_as, "reused_from", reused_from); }
+    repaired_as, "retried_as", retried_as, "reused_from", reused_from, "name", name); }
 };
 
 struct PartialFile {

@@ -7,10 +7,13 @@
 #include <utility>
 
 #include "base/files/files.hpp"
+#include "doubt_counter.hpp"
+#include "file_names.hpp"
 #include "lineage.hpp"
 #include "parallel.hpp"
 #include "receipts/trust.hpp"
 #include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/node/machine.hpp"
 
@@ -69,11 +72,22 @@ Result<> check_receipts(CheckedFolder& folder, const std::optional<log::TrustPol
   return {};
 }
 
-/// Returns whether file managers, archivers and editors leave files of this name in any folder.
-bool is_litter(std::string_view path) {
-  const std::string_view name = path.substr(path.rfind('/') + 1);
-  return name == ".DS_Store" || name == "Thumbs.db" || name == "desktop.ini" ||
-         name.starts_with("._") || name.starts_with(".~lock.");
+/// Repeats the author's marks. A changed index is a difference already, and its marks mean nothing.
+void note_rows_in_doubt(CheckedFolder& folder, const Manifest& manifest) {
+  const char* const index = kDocumentFiles[kIndexDocument];
+  DoubtCounter counter;
+  Sha256 hash;
+  const Result<> read = folder.reader.stream(index, kMaxDocumentBytes, [&](std::string_view part) {
+    counter.read(part);
+    hash.update(part);
+    return Result<>();
+  });
+  if (!read || hash.finish() != manifest.documents[kIndexDocument]) return;
+  folder.report.in_doubt = counter.count();
+  if (counter.count() == 0) return;
+  folder.report.add(Kind::note, index,
+                    "the folder itself marks " + counted(counter.count(), "row") +
+                        " as in doubt, which is the author's word and changes no verdict");
 }
 
 /// Checks the files that the receipts call for, each only once, and then looks for others.
@@ -201,7 +215,7 @@ class FileCheck {
 
   [[nodiscard]] bool passes_for_result(std::string_view path) const {
     constexpr std::string_view kResults = "results/";
-    if (!path.starts_with(kResults) || is_litter(path)) return false;
+    if (!path.starts_with(kResults) || is_litter(path, listed_)) return false;
     path.remove_prefix(kResults.size());
     const std::string name(path.substr(0, path.find_first_of("/.", path.find('/') + 1)));
     return !with_unknown_results_.contains(name);
@@ -251,6 +265,7 @@ Result<CheckedFolder> check_folder(const std::string& path, const std::optional<
   VCP_TRY(check_receipts(folder, policy));
   VCP_TRY(FileCheck(folder).run(*manifest));
   check_lineage(folder.tasks, folder.report);
+  note_rows_in_doubt(folder, *manifest);
   return folder;
 }
 

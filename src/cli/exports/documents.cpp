@@ -38,6 +38,18 @@ The format is defined in `docs/reference/export-folders.md` of Ambient VCP.
 
 constexpr const char* kCrateProfile = "https://w3id.org/ro/wfrun/process/0.5";
 
+/// The names stand in a block of code, so that none is read as Markdown.
+std::string render_readme(std::span<const Row> rows) {
+  std::string names;
+  for (const Row& row : rows) {
+    if (row.task_name.empty() || !row.claims) continue;
+    names += "    " + row.name + "  " + plain_text(row.task_name) + '\n';
+  }
+  if (names.empty()) return kReadme;
+  return std::string(kReadme) +
+         "\nThese tasks have names. Their results are below `results/`:\n\n" + names;
+}
+
 std::string render_index(std::span<const Row> rows) {
   std::string text;
   append_csv(text, {"name", "task_id", "status", "failure", "in_doubt", "labels", "set",
@@ -142,7 +154,7 @@ class CrateWriter {
 
 std::array<std::string, kDocumentFiles.size()> render_documents(std::span<const Row> rows,
                                                                 Time now) {
-  return {kReadme, render_index(rows), CrateWriter().render(rows, now)};
+  return {render_readme(rows), render_index(rows), CrateWriter().render(rows, now)};
 }
 
 std::string render_disclosure(std::span<const Row> rows) {
@@ -151,6 +163,7 @@ std::string render_disclosure(std::span<const Row> rows) {
   for (const Row& row : rows) {
     for (const auto& [name, value] : row.labels) names["labels, with their values"].insert(name);
     if (!row.claims) continue;
+    if (!row.task_name.empty()) names["names of tasks"].insert(row.task_name);
     const json::Value receipt = document.parse(row.claims->receipt).value();
     names["owners"].insert(text_at(receipt, "owner"));
     if (const auto answers = receipt.find("answers")) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "downloads.hpp"
 
-#include <algorithm>
 #include <atomic>
 #include <set>
 #include <string>
@@ -9,6 +8,7 @@
 
 #include "base/files/files.hpp"
 #include "base/output/warning.hpp"
+#include "file_names.hpp"
 #include "manifest.hpp"
 #include "parallel.hpp"
 #include "receipts/files.hpp"
@@ -24,12 +24,6 @@ namespace {
 bool is_withheld(const Error& error) {
   return error.code == Code::not_found || error.code == Code::conflict ||
          error.code == Code::forbidden || error.code == Code::invalid;
-}
-
-bool is_portable(std::string_view path) {
-  return !path.ends_with('.') && !path.ends_with(' ') && std::ranges::none_of(path, [](char c) {
-    return static_cast<unsigned char>(c) < ' ' || std::string_view(R"(\:*?"<>|)").contains(c);
-  });
 }
 
 /// A place where the coordinator keeps files.
@@ -50,6 +44,7 @@ class TaskDownload {
         has_warned_(has_warned) {}
 
   Result<std::vector<Finding>> save(bool with_given, bool with_written) {
+    warn_if_unportable({row_.name});
     VCP_TRY(settle("its output", save_output()));
     if (with_written) VCP_TRY(settle("its output files", save_written()));
     if (claims_.is_replayable) {
@@ -85,14 +80,20 @@ class TaskDownload {
 
   Result<> save_written() {
     VCP_TRY_ASSIGN(const auto files, download_written());
+    std::vector<std::string> paths;
     for (const ListedFile& file : files) {
       VCP_TRY(writer_.copy(file.sha256, result_path(row_.name, file.path)));
-      if (!is_portable(file.path) && !has_warned_.test_and_set()) {
-        print_warning("names such as " + json::quote(file.path) +
-                      " may be changed by Windows or by a zip file, and the check then fails");
-      }
+      paths.push_back(file.path);
     }
+    warn_if_unportable(paths);
     return {};
+  }
+
+  void warn_if_unportable(const std::vector<std::string>& paths) {
+    const std::optional<std::string> path = find_unportable(paths);
+    if (!path || has_warned_.test_and_set()) return;
+    print_warning("names such as " + json::quote(*path) +
+                  " may be changed by Windows, macOS or a zip file, and the check then fails");
   }
 
   Result<std::vector<ListedFile>> download_written() {

@@ -15,6 +15,7 @@ namespace vcp::cli::exports {
 
 namespace {
 
+/// Each listed file may also have a companion, such as the mark of a download.
 constexpr std::size_t kMaxOtherFiles = 100'000;
 
 /// This is more than the longest path of a result needs.
@@ -111,7 +112,7 @@ Result<std::vector<std::string>> FolderReader::find_others(
     std::string name = entry->path().native().substr(prefix.size()) + (is_folder ? "/" : "");
     const auto next = listed.lower_bound(name);
     if (next != listed.end() && (is_folder ? next->starts_with(name) : *next == name)) continue;
-    if (++count > kMaxOtherFiles || entry.depth() > kMaxFolderDepth) {
+    if (++count > kMaxOtherFiles + listed.size() || entry.depth() > kMaxFolderDepth) {
       return fail(Code::corrupt, "it has too many files or folders that it does not list");
     }
     if (name == ".git/") entry.disable_recursion_pending();

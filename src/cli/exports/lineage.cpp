@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "lineage.hpp"
 
-#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "vcp/log/receipt_rules.hpp"
 
@@ -35,18 +35,34 @@ bool add_common(const FileList& one, const FileList& other, std::set<Digest>& co
   return has_any;
 }
 
+/// The task that first wrote each content.
+class FirstWriters {
+ public:
+  void add(const Digest& content, const Claims& writer) {
+    const Claims*& first = first_.try_emplace(content, &writer).first->second;
+    if (writer.completed_at < first->completed_at) first = &writer;
+  }
+
+  /// Returns null unless it completed before the reader. A later one may only have copied it.
+  [[nodiscard]] const Claims* before(const Claims& reader, const Digest& content) const {
+    const auto found = first_.find(content);
+    if (found == first_.end()) return nullptr;
+    return found->second->completed_at < reader.completed_at ? found->second : nullptr;
+  }
+
+ private:
+  std::map<Digest, const Claims*> first_;
+};
+
 class LineageCheck {
  public:
   LineageCheck(std::span<CheckedTask> tasks, Report& report) : tasks_(tasks), report_(report) {
     for (const CheckedTask& task : tasks) {
       if (!task.claims) continue;
       by_id_.emplace(task.entry.task_id, &task);
+      outputs_.add(task.claims->output.sha256, *task.claims);
       if (!task.written) continue;
-      const std::string_view time = task.claims->completed_at;
-      for (const Digest& hash : task.written->hashes) {
-        std::string_view& first = first_written_.try_emplace(hash, time).first->second;
-        first = std::min(first, time);
-      }
+      for (const Digest& hash : task.written->hashes) files_.add(hash, *task.claims);
     }
   }
 
@@ -97,24 +113,29 @@ class LineageCheck {
 
   void count_inputs(const CheckedTask& task, const Claims& claims,
                     const std::set<Digest>& matched) {
-    if (claims.input.size > 0) {
-      report_.authors_inputs[{"standard input", claims.input.sha256}] = claims.input.size;
-    }
+    if (claims.input.size > 0) add_authors_input("standard input", claims.input, claims);
     if (!task.given) return;
     for (const ListedFile& file : task.given->files) {
       if (matched.contains(file.sha256) ||
-          (claims.omits_sources && is_older(file.sha256, claims))) {
+          (claims.omits_sources && files_.before(claims, file.sha256) != nullptr)) {
         ++report_.matched_inputs;
       } else {
-        report_.authors_inputs[{"/" + file.path, file.sha256}] = file.size;
+        add_authors_input("/" + file.path, {file.sha256, file.size}, claims);
       }
     }
   }
 
-  /// Returns whether an earlier task wrote this content. A later one may only have copied it.
-  [[nodiscard]] bool is_older(const Digest& content, const Claims& reader) const {
-    const auto first = first_written_.find(content);
-    return first != first_written_.end() && first->second < reader.completed_at;
+  /// Steps of `vcp exec` pass files and output through the author's disk, which no receipt records.
+  void add_authors_input(std::string path, const HashedContent& content, const Claims& reader) {
+    const Claims* writer = files_.before(reader, content.sha256);
+    if (writer == nullptr) writer = outputs_.before(reader, content.sha256);
+    const auto [input, is_new] = report_.authors_inputs.try_emplace(
+        {std::move(path), content.sha256}, AuthorsInput{content.size});
+    if (writer == nullptr || content.size == 0) {
+      input->second.equal_to.clear();
+    } else if (is_new) {
+      input->second.equal_to = writer->task_id;
+    }
   }
 
   /// Returns the task with the linked receipt, or null if the folder has none.
@@ -148,7 +169,8 @@ class LineageCheck {
   std::span<CheckedTask> tasks_;
   Report& report_;
   std::map<std::string_view, const CheckedTask*> by_id_;  // only tasks with sound receipts
-  std::map<Digest, std::string_view> first_written_;
+  FirstWriters files_;
+  FirstWriters outputs_;
 };
 
 }  // namespace

@@ -19,6 +19,7 @@ inline constexpr const char* kManifestFile = "manifest.json";
 inline constexpr const char* kUnfinishedFile = "export.unfinished";
 inline constexpr const char* kGitAttributesFile = ".gitattributes";
 inline constexpr std::array kDocumentFiles{"README.md", "index.csv", "ro-crate-metadata.json"};
+inline constexpr std::size_t kIndexDocument = 1;
 
 inline constexpr std::size_t kMaxEntries = 1'000'000;
 inline constexpr std::size_t kMaxNamePartBytes = 100;

@@ -36,12 +36,20 @@ std::string authors_word(const Report& report) {
 std::string render_inputs(const Report& report) {
   std::string text = "inputs: " + std::to_string(report.matched_inputs) +
                      " matched to their sources, " + std::to_string(report.authors_inputs.size()) +
-                     " from the author\n";
+                     " from the author";
+  const auto equal = std::ranges::count_if(
+      report.authors_inputs, [](const auto& each) { return !each.second.equal_to.empty(); });
+  if (equal > 0) {
+    text += ", of which an earlier task wrote the bytes of " + std::to_string(equal) +
+            "; equal bytes are all that this shows";
+  }
+  text += '\n';
   std::size_t shown = 0;
-  for (const auto& [input, size] : report.authors_inputs) {
+  for (const auto& [input, found] : report.authors_inputs) {
     if (++shown > kMaxShownInputs) return text + "  --json lists the others\n";
     text += "  " + input.second.to_string() + " " + plain_text(input.first) + ", " +
-            counted(size, "byte") + "\n";
+            counted(found.size, "byte");
+    text += found.equal_to.empty() ? "\n" : ", equal to a result of task " + found.equal_to + "\n";
   }
   return text;
 }
@@ -90,10 +98,17 @@ std::string render_report_as_json(const Report& report) {
   writer.member("outside_sample", report.outside_sample);
   const auto level = report.logged == report.tasks ? report.weakest.level : log::Assurance::unknown;
   writer.member("weakest_link", log::to_string(level));
+  writer.member("in_doubt", report.in_doubt);
   writer.member("matched_inputs", report.matched_inputs).key("authors_inputs").begin_array();
-  for (const auto& [input, size] : report.authors_inputs) {
+  for (const auto& [input, found] : report.authors_inputs) {
     writer.begin_object().member("path", input.first).member("sha256", input.second.text());
-    writer.member("size", size).end_object();
+    writer.member("size", found.size).end_object();
+  }
+  writer.end_array().key("equal_inputs").begin_array();
+  for (const auto& [input, found] : report.authors_inputs) {
+    if (found.equal_to.empty()) continue;
+    writer.begin_object().member("path", input.first).member("sha256", input.second.text());
+    writer.member("task_id", found.equal_to).end_object();
   }
   writer.end_array().member("authors_word", authors_word(report)).key("findings").begin_array();
   for (const Finding& finding : report.findings) {

@@ -29,6 +29,12 @@ struct Finding {
   return row.name + " (task " + row.task_id + ")";
 }
 
+/// An input that no receipt links to a source.
+struct AuthorsInput {
+  std::uint64_t size = 0;
+  std::string equal_to = {};  ///< a task that wrote the same bytes before any of its readers ended
+};
+
 /// The outcome of checking a folder, including what was not checked.
 struct Report {
   Digest hash;
@@ -40,7 +46,8 @@ struct Report {
   std::size_t outside_sample = 0;
   log::WeakestLink weakest;
   std::size_t matched_inputs = 0;
-  std::map<std::pair<std::string, Digest>, std::uint64_t> authors_inputs;  ///< with their sizes
+  std::map<std::pair<std::string, Digest>, AuthorsInput> authors_inputs;
+  std::optional<std::size_t> in_doubt;  ///< rows that the index marks; unset if it is not intact
   std::vector<Finding> findings;
 
   void add(Kind kind, std::string subject, std::string detail) {

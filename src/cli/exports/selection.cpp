@@ -163,6 +163,7 @@ class Selector {
 
   Result<> describe_row(const TaskInfo& task, Row& row) const {
     row.status = task.status;
+    row.task_name = task.name;
     row.set_id = task.set_id;
     row.set_index = task.set_index;
     row.suffix = suffix_of(task);

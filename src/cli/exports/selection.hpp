@@ -28,6 +28,7 @@ struct Selection {
 struct Row {
   std::string task_id;
   std::string status;  ///< empty if the coordinator no longer has the task
+  std::string task_name;
   std::string set_id;
   std::uint64_t set_index = 0;
   std::string suffix;  ///< distinguishes an earlier segment or attempt from its row's last one

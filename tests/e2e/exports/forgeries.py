@@ -79,6 +79,32 @@ class Forger:
         return str(entry["task_id"])
 
 
+LITTER = [
+    ".DS_Store",
+    "results/sweep/.DS_Store",
+    "results/._sweep",
+    "results/Thumbs.db:Zone.Identifier",
+    "results/sweep/0.stdout:Zone.Identifier",
+    "results/sweep/1.stdout\uf03aZone.Identifier",
+    "results/sweep/0.stdout~",
+    "results/sweep/#0.stdout#",
+    "results/sweep/.0.stdout.swp",
+    "results/sweep/~$0.stdout",
+    "results/sweep/.ipynb_checkpoints/0-checkpoint.stdout",
+]
+
+
+def mark_in_doubt(forger: Forger) -> None:
+    """Marks two rows, beside cells that only look like marks."""
+    index = (
+        b"name,task_id,status,failure,in_doubt,labels\n"
+        b'a,1,completed,"x,""y"",\n,,,,yes,",no,yes\n'
+        b'b,2,completed,,yes,"{""n"":1}"\r\nc,3,completed,yes,yesterday,\nd,4,completed,",",yes,\n'
+    )
+    forger.write("index.csv", index)
+    forger.save(documents=forger.manifest["documents"] | {"index.csv": hash_of(index)})
+
+
 def other_output(forger: Forger, row: str = "sweep/0") -> str:
     forger.write(f"results/{row}.stdout", b"better")
     return forger.change(row, output=forger.store(b"better"))
@@ -159,6 +185,8 @@ FORGERIES = {
     "receipt-of-another": Forgery(receipt_of_another),
     "result-without-receipt": Forgery(result_without_receipt),
     "table": Forgery(lambda f: f.write("results/._x/table.csv", b"better")),
+    "copy": Forgery(lambda f: f.write("results/sweep/0 (1).stdout", b"better")),
+    "backup-of-nothing": Forgery(lambda f: f.write("results/sweep/9.stdout~", b"better")),
     "escaping-path": Forgery(with_input_files("../x")),
     "unsorted-paths": Forgery(with_input_files("b", "a")),
     "file-as-folder": Forgery(with_input_files("a", "a.b", "a/b")),

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from exports.folders import offline, report, unpack_sample
-from exports.forgeries import FORGERIES, Forger, hash_of, other_output
+from exports.forgeries import FORGERIES, LITTER, Forger, hash_of, mark_in_doubt, other_output
 from harness import modules
 from harness.programs import Programs
 
@@ -90,13 +90,41 @@ def test_a_forgery_is_named(name: str, programs: Programs, folder: Path, key: st
 
 
 def test_stray_files_are_named_and_do_no_harm(programs: Programs, folder: Path) -> None:
-    strays = [".DS_Store", "results/sweep/.DS_Store", "results/._sweep", "source/fit.c"]
-    for path in (*strays, "a\x1b[2J\nb"):
+    strays = [*LITTER, "source/fit.c"]
+    for path in (*strays, "a\x1b[2J\nb", "results/Icon\r"):
         Forger(folder).write(path, b"stray")
     (folder / "circle").symlink_to(".")
     text = said(programs, 0, "replay", f"{folder}/", "--expect", CITED)
     for path in (*strays, "circle", r"a\x1b[2J\nb"):
         assert f"note: {path}: the folder does not list it" in text
+
+
+def test_the_marks_of_doubt_are_repeated_and_change_no_verdict(
+    programs: Programs, folder: Path
+) -> None:
+    before = report(programs, "replay", folder)
+    mark_in_doubt(Forger(folder))
+    after = report(programs, "replay", folder)
+    assert (before["in_doubt"], after["in_doubt"], after["replayed"]) == (0, 2, TASKS)
+    assert "itself marks 2 rows as in doubt" in said(programs, 3, "verify", folder)
+    (folder / "index.csv").write_text(",,,,yes,")
+    assert report(programs, "verify", folder, code=1)["in_doubt"] is None
+
+
+def test_an_input_is_compared_with_what_earlier_tasks_wrote(
+    programs: Programs, folder: Path
+) -> None:
+    forger = Forger(folder)
+    assert report(programs, "replay", folder)["equal_inputs"] == []
+    forger.change("merge/0", sources=[])
+    found = report(programs, "replay", folder)
+    equal = {each["path"]: each["task_id"] for each in found["equal_inputs"]}
+    assert equal.keys() == {"/in/0/fit", "/in/1/fit"}
+    assert equal.keys() < {each["path"] for each in found["authors_inputs"]}
+    assert set(equal.values()) <= {entry["task_id"] for entry in forger.manifest["tasks"]}
+    assert "equal bytes are all that this shows" in said(programs, 0, "replay", folder)
+    forger.change("merge/0", completed_at="2000-01-01T00:00:00.000Z")
+    assert report(programs, "replay", folder)["equal_inputs"] == []
 
 
 @pytest.mark.parametrize("path", ["manifest.json", "content", "results/sweep/0.stdout"])

@@ -125,6 +125,20 @@ def test_a_set_that_lacks_rows_is_named_under_a_tag(server: Daemon, folder: Path
     assert [row["rows_in_set"] for row in index_of(folder)] == ["5"]
 
 
+@pytest.mark.parametrize("names", [("Table", "table"), ("aux.txt",), ("end.",), ("fine", "com")])
+def test_names_that_will_not_survive_are_warned_of(
+    server: Daemon, folder: Path, names: tuple[str, ...]
+) -> None:
+    said = export(server, folder, single(server, modules.writing(*names), limits=WRITES)).stderr
+    assert (f'"{names[-1]}" may be changed'.encode() in said) == ("fine" not in names)
+
+
+def test_the_readme_lists_the_names_of_tasks_as_text(server: Daemon, folder: Path) -> None:
+    task = single(server, modules.echo(), name="<b>align</b>")
+    assert b"names of tasks: '<b>align</b>'" in export(server, folder, task).stderr
+    assert (folder / "README.md").read_text().endswith(f"\n\n    tasks/{task}  <b>align</b>\n")
+
+
 def test_the_index_shows_reuse_and_a_name_in_any_script(server: Daemon, folder: Path) -> None:
     set_id, copy = run_set(server, "実験", modules.echo(), [{}]), reused(server)
     export(server, folder, set_id, copy)

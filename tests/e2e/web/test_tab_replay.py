@@ -18,7 +18,7 @@ import pytest
 
 import ambient_vcp
 from exports.folders import KINDS, export, export_every_kind, key_of, report, unpack_sample
-from exports.forgeries import FORGERIES, Forger, hash_of, other_output
+from exports.forgeries import FORGERIES, LITTER, Forger, hash_of, mark_in_doubt, other_output
 from harness import modules, tasks
 from harness.expect import status
 from harness.programs import Daemon, Programs
@@ -210,13 +210,34 @@ def test_huge_files_are_refused_by_their_size(page: ReplayPage, folder: Path) ->
 
 
 def test_stray_files_are_named_as_text(page: ReplayPage, folder: Path) -> None:
-    strays = [".DS_Store", "results/sweep/.DS_Store", "results/._sweep", "<b>bold"]
+    strays = [*LITTER, "<b>bold"]
     for path in (*strays, "a\u202eb"):
         Forger(folder).write(path, b"stray")
     found = page.verify(folder, cited=cited(folder))
     assert found.exit_code == 0
-    for path in (*strays, r"a\u{202e}b"):
+    # A browser does not hand over every name.
+    for path in (*strays[:3], "results/sweep/0.stdout:Zone.Identifier", "<b>bold", r"a\u{202e}b"):
         assert f"{path}: the folder does not list it" in found.lists["Notes"]
+
+
+def test_the_marks_of_doubt_are_repeated(page: ReplayPage, folder: Path) -> None:
+    assert "In doubt" not in page.replay(folder).lists
+    mark_in_doubt(Forger(folder))
+    found = page.replay(folder)
+    assert found.verdicts == (0, None, 10) and "marks 2 rows" in found.lists["In doubt"]
+
+
+def test_the_page_shows_only_the_checked_results(page: ReplayPage, folder: Path) -> None:
+    forger = Forger(folder)
+    forger.write("results/sweep/0.stdout", b"<b>7</b>\n\xe2\x80\xae")
+    forger.change("sweep/0", output=forger.store(b"<b>7</b>\n\xe2\x80\xae"))
+    forger.write("results/sweep/._better", b"stray")
+    page.verify(folder, cited=cited(folder))
+    page.script("for (const it of document.querySelectorAll('#results details')) it.open = true")
+    page.sees("<b>7</b>\n\\u{202e}", "#results")
+    assert "results/sweep/1.stdout" in page.text("#results")
+    assert "better" not in page.text("#results")
+    assert "The checked results" not in page.replay(folder).lists
 
 
 def test_other_checkpoints_differ(page: ReplayPage, exported: Exported, tmp_path: Path) -> None:
@@ -278,7 +299,9 @@ def test_inputs_count_only_if_a_source_wrote_them(page: ReplayPage, folder: Path
     files = forger.receipt("merge/0")["files"]
     forger.change("merge/0", files=forger.store_files({"in/0/fit": b"other"}))
     assert page.verify(folder).lists["Notes"].count("matches none of its inputs") == 2
-    forger.change("merge/0", files=files, sources=[], sources_omitted=2)
+    forger.change("merge/0", files=files, sources=[])
+    assert page.verify(folder).lists["Inputs"].count("equal bytes are all that this shows") == 2
+    forger.change("merge/0", sources_omitted=2)
     assert "receipts: 4 files" in page.verify(folder).lists["Inputs"]
     forger.change("merge/0", completed_at="2000-01-01T00:00:00.000Z")
     assert "receipts: 2 files" in page.verify(folder).lists["Inputs"]

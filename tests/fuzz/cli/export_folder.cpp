@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "exports/claims.hpp"
+#include "exports/doubt_counter.hpp"
 #include "exports/manifest.hpp"
 #include "vcp/log/receipt_rules.hpp"
 
@@ -52,6 +53,15 @@ void read_list(std::string_view text) {
   for (const vcp::ListedFile& file : *files) require_inside(file.path);
 }
 
+void read_index(std::string_view text) {
+  DoubtCounter whole;
+  whole.read(text);
+  DoubtCounter in_parts;
+  in_parts.read(text.substr(0, text.size() / 2));
+  in_parts.read(text.substr(text.size() / 2));
+  if (whole.count() != in_parts.count()) std::abort();
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -59,5 +69,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   read_manifest(text);
   read_receipt(text);
   read_list(text);
+  read_index(text);
   return 0;
 }
