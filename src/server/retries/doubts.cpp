@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "attempts.hpp"
+#include "stages.hpp"
 #include "traces.hpp"
 #include "vcp/base/try.hpp"
 
@@ -16,6 +17,9 @@ namespace {
 
 /// Further origins come to light once these have been repaired.
 constexpr std::size_t kMaxDoubtOrigins = 100;
+
+/// The search for the cause of a cancellation is recursive.
+constexpr int kMaxCancelledStages = 100;
 
 constexpr Stage kDeletedOrigin{.is_set = true};  // No set has this id.
 
@@ -127,13 +131,59 @@ Result<SourceState> DoubtSearch::of_sources(const model::Task& task) {
 }
 
 Result<> DoubtSearch::count(const model::Task& row, SetDoubts& doubts) {
-  VCP_TRY_ASSIGN(const auto origins, of_inputs(row));
+  const bool is_cancelled = row.status == model::TaskStatus::cancelled;
+  VCP_TRY_ASSIGN(const auto origins, is_cancelled ? of_cancellation(row, 0) : of_inputs(row));
+  has_doubted_cancellation_ |= is_cancelled && !origins.empty();
   add_origins(doubts.origins, origins);
   if (views_.offenders.is_suspect(row)) {
     ++doubts.suspect;
   } else if (!origins.empty()) {
     ++doubts.suspect_inputs;
   }
+  return {};
+}
+
+/// Returns the doubts about the failures, or the lack of a file, for which a task was cancelled.
+Result<DoubtOrigins> DoubtSearch::of_cancellation(const model::Task& task, int depth) {
+  DoubtOrigins origins;
+  if (views_.offenders.empty() || depth == kMaxCancelledStages) return origins;
+  if (!was_stopped_upstream(task, /*is_after_repair=*/true)) return origins;
+  const bool lacks_file = !was_stopped_upstream(task, /*is_after_repair=*/false);
+  for (const model::WorkId& id : task.spec->after->work) {
+    VCP_TRY_ASSIGN(const auto inherited, of_predecessor(id, lacks_file, depth + 1));
+    add_origins(origins, inherited);
+  }
+  return origins;
+}
+
+/// A predecessor that has completed matters only if it may have omitted a file.
+Result<DoubtOrigins> DoubtSearch::of_predecessor(const model::WorkId& id, bool lacks_file,
+                                                 int depth) {
+  const auto [known, is_new] = predecessors_.try_emplace({id, lacks_file});
+  DoubtOrigins& origins = known->second;
+  if (!is_new) return origins;
+  using enum model::TaskStatus;
+  TaskStatuses wanted = lacks_file ? completed : failed;
+  if (!lacks_file) wanted.add(cancelled);
+  VCP_TRY_ASSIGN(const TaskPtr task, find_latest_attempt(views_, id));
+  if (task && wanted.contains(task->status)) {
+    VCP_TRY_ASSIGN(const bool is_open, awaits_retry(views_, *task));
+    if (is_open || lacks_file) VCP_TRY(add_ending(*task, depth, origins));
+  }
+  if (!views_.sets.find({id.bytes})) return origins;
+  for (std::optional<std::uint32_t> next = 0; next;) {
+    VCP_TRY_ASSIGN(const SetPage page, views_.tasks.list_set({id.bytes}, *next, wanted, 1'000));
+    for (const TaskPtr& row : page.tasks) VCP_TRY(add_ending(*row, depth, origins));
+    next = page.next;
+  }
+  return origins;
+}
+
+Result<> DoubtSearch::add_ending(const model::Task& task, int depth, DoubtOrigins& origins) {
+  const bool is_cancelled = task.status == model::TaskStatus::cancelled;
+  VCP_TRY_ASSIGN(auto found, is_cancelled ? of_cancellation(task, depth) : of_inputs(task));
+  if (found.empty() && views_.offenders.is_suspect(task)) found.push_back(stage_of(task));
+  add_origins(origins, found);
   return {};
 }
 

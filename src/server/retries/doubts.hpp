@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "state/services.hpp"
@@ -49,6 +51,10 @@ class DoubtSearch {
   /// Counts a row in `doubts`, if it is in doubt.
   [[nodiscard]] Result<> count(const model::Task& row, SetDoubts& doubts);
 
+  /// Returns whether a row was counted for its cancellation. A retry of an earlier stage can end
+  /// that doubt without changing the row's set, so the counts must not be cached.
+  [[nodiscard]] bool has_doubted_cancellation() const { return has_doubted_cancellation_; }
+
  private:
   /// A task whose files are being judged.
   struct Visit {
@@ -59,6 +65,10 @@ class DoubtSearch {
     bool is_deleted = false;
   };
 
+  [[nodiscard]] Result<DoubtOrigins> of_cancellation(const model::Task& task, int depth);
+  [[nodiscard]] Result<DoubtOrigins> of_predecessor(const model::WorkId& id, bool lacks_file,
+                                                    int depth);
+  [[nodiscard]] Result<> add_ending(const model::Task& task, int depth, DoubtOrigins& origins);
   [[nodiscard]] Result<DoubtOrigins> of_files(const TaskId& lender);
   [[nodiscard]] std::optional<DoubtOrigins> recall(const TaskId& lender) const;
   [[nodiscard]] Result<Visit> begin_visit(const TaskId& lender);
@@ -66,6 +76,8 @@ class DoubtSearch {
   const Views& views_;
   std::optional<std::uint64_t> generation_;
   std::unordered_map<TaskId, DoubtOrigins> judged_;  // The shared cache may be emptied at any time.
+  std::map<std::pair<model::WorkId, bool>, DoubtOrigins> predecessors_;
+  bool has_doubted_cancellation_ = false;
 };
 
 }  // namespace vcp::server

@@ -2,6 +2,7 @@
 #include "on_commit.hpp"
 
 #include "records/keys.hpp"
+#include "stages.hpp"
 #include "vcp/model/repair.hpp"
 
 namespace vcp::server {
@@ -24,7 +25,9 @@ void RepairRecorder::on_commit(scheduler::Changes& changes, CommitCycle& cycle) 
   for (const auto& [task, durable] : changes.tasks) {
     if (!is_final(task->status)) continue;
     const model::TaskSpec& spec = *task->spec;
-    if (spec.set && (!spec.lineage->sources.empty() || views.offenders.is_suspect(*task))) {
+    const bool may_inherit_doubt =
+        !spec.lineage->sources.empty() || was_stopped_upstream(*task, /*is_after_repair=*/true);
+    if (spec.set && (may_inherit_doubt || views.offenders.is_suspect(*task))) {
       views.doubts.stop_assuming_sound(spec.set->set);
     }
     if (spec.repairs_row() && replaces_result(*task)) take_over_row(cycle.transaction.batch, *task);

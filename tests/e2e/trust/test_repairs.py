@@ -285,11 +285,36 @@ def test_the_stages_that_lacked_an_omitted_file_are_retried(job: Job) -> None:
     job.answer(b"done", x=b"another file")
     assert job.ended(third)["status"] == "cancelled"
     catch(job.liar)
+    assert job.ended(third)["suspect_sources"] == [{"id": first, "is_set": True}]
     job.add_sound_node()
     stages = job.repair(f"sets/{first}/retry/dependents")["stages"]
     assert [stage["id"] for stage in stages] == [first, second, third]
     assert job.ended(third)["status"] == "completed"
     assert job.outputs(third) == [b"aaaaa"]
+
+
+@pytest.mark.parametrize("waits_for", ["set", "row", "file"])
+@pytest.mark.parametrize("remedy", ["repair", "retry"])
+def test_a_cancelled_stage_is_in_doubt_while_its_cause_is(
+    job: Job, waits_for: str, remedy: str
+) -> None:
+    first = job.sweep(1, modules.trapping(), limits=KEPT)
+    link = {"set": {"after": [first]}, "row": {"after": [job.rows(first)[0]["task_id"]]},
+            "file": {"files": [{"path": "in", "from": first, "from_path": "0/x"}]}}
+    second = job.sweep(2, modules.echo(), **link[waits_for])
+    third = job.sweep(1, modules.echo(), after=[second])
+    job.answer(b"", "stack_overflow")
+    assert "suspect_inputs" not in job.ended(third)
+    catch(job.liar)
+    assert (job.ended(second)["suspect_inputs"], job.ended(third)["suspect_inputs"]) == (2, 1)
+    assert job.ended(third)["suspect_sources"] == [{"id": first, "is_set": True}]
+    job.add_sound_node()
+    if remedy == "repair":
+        job.repair(f"sets/{first}/retry")
+    else:
+        ok(job.api.post(f"sets/{first}/retry"))
+    assert job.ended(first)["status"] == "failed"
+    assert "suspect_inputs" not in job.ended(second) | job.ended(third)
 
 
 @pytest.mark.parametrize(("is_repaired", "doubtful"), [(False, 2), (True, 1)])

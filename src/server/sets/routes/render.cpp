@@ -21,9 +21,11 @@ void describe_doubts(Visitor& visit, const server::SetDoubts& doubts) {
          .help = "How many rows are suspect. Only a summary, and a set that has ended and is read "
                  "by its id, have this and the next two members.",
          .empty = Empty::left_out});
-  visit(unless_zero(doubts.suspect_inputs), {.name = "suspect_inputs",
-                                             .help = "How many other rows have suspect inputs.",
-                                             .empty = Empty::left_out});
+  visit(unless_zero(doubts.suspect_inputs),
+        {.name = "suspect_inputs",
+         .help = "How many other rows have suspect inputs, or were cancelled because of a result "
+                 "that is in doubt.",
+         .empty = Empty::left_out});
   visit(doubts.origins, kSuspectSourcesField);
 }
 

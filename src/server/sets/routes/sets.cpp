@@ -52,7 +52,7 @@ Async<Result<server::SetDoubts>> find_doubts(State& api, SetPtr set) {
   server::DoubtSearch search(api.views);
   const RowVisitor count = [&](const TaskPtr& row) { return search.count(*row, doubts); };
   VCP_CO_TRY(co_await for_each_row(api, set->id, count));
-  api.views.doubts.put(generation, *set, doubts);
+  if (!search.has_doubted_cancellation()) api.views.doubts.put(generation, *set, doubts);
   co_return doubts;
 }
 
