@@ -128,7 +128,7 @@ void Retention::sweep(Transaction& transaction) {
   const Result<> forgot =
       forget_offenders(views.store, transaction.batch, views.offenders, transaction.now);
   if (!forgot) spdlog::warn("cannot delete records of caught nodes: {}", forgot.error().message);
-  if (const Result<> erased = erase_dead_traces(views, transaction.batch); !erased) {
+  if (const Result<> erased = erase_dead_traces(views, transaction.batch, next_trace_); !erased) {
     spdlog::warn("cannot delete the traces of deleted tasks: {}", erased.error().message);
   }
   if (keep_.unused_blobs_for) {

@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "engine/command_queue.hpp"
@@ -74,6 +75,7 @@ class Retention final : public Consumer {
   /// The ended rows of the running sets that exceed the limit on tasks by themselves.
   std::map<model::SetId, std::uint64_t> oversized_;
   TaskId scanned_to_;
+  std::string next_trace_;
   bool scanning_ = false;
   bool scan_again_ = false;
   std::uint64_t kept_at_empty_scan_ = 0;  ///< tasks retained when a scan last found none to delete

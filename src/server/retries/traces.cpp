@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kTraceKeys = "trace/";
 constexpr std::string_view kTraceKeysEnd = "trace0";
 
-/// The writer looks up every id in these bytes, which are 16,384 ids.
+/// The writer looks up every id in these bytes, which are at most 16,384 ids.
 constexpr std::size_t kTraceBytesPerSweep = 256 << 10;
 
 std::string trace_key(const TaskId& id) { return std::string(kTraceKeys).append(id.view()); }
@@ -69,16 +69,18 @@ Result<Provenance> read_trace(const Views& views, const TaskId& id) {
   return Provenance{.is_suspect = trace->empty(), .rests_on = ids_in_trace(*trace)};
 }
 
-Result<> erase_dead_traces(const Views& views, store::Batch& batch) {
+Result<> erase_dead_traces(const Views& views, store::Batch& batch, std::string& next) {
+  const std::string first = next.empty() ? std::string(kTraceKeys) : std::exchange(next, {});
   std::vector<std::pair<std::string, std::vector<TaskId>>> traces;
   std::size_t bytes = 0;
   const auto collect = [&](std::string_view key, std::string_view trace) {
     if (!trace.empty()) traces.emplace_back(key, ids_in_trace(trace));
-    bytes += trace.size();
-    return bytes < kTraceBytesPerSweep;
+    bytes += key.size() + trace.size();
+    if (bytes >= kTraceBytesPerSweep) next = std::string(key) + '\0';
+    return next.empty();
   };
-  VCP_TRY(views.store.scan(store::Table::meta, kTraceKeys, kTraceKeysEnd, store::Order::ascending,
-                           collect));
+  VCP_TRY(
+      views.store.scan(store::Table::meta, first, kTraceKeysEnd, store::Order::ascending, collect));
   std::unordered_set<std::string> erased;
   const auto is_live = [&](const TaskId& id) {
     return !erased.contains(trace_key(id)) && can_pass_on_doubt(views, id);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <string>
 #include <unordered_map>
 
 #include "doubts.hpp"
@@ -26,7 +27,9 @@ class TraceWriter {
 /// Returns no grounds for doubt if the task has no trace.
 [[nodiscard]] Result<Provenance> read_trace(const Views& views, const TaskId& id);
 
-/// Erases a bounded number of the traces that lead nowhere any more, the oldest first.
-[[nodiscard]] Result<> erase_dead_traces(const Views& views, store::Batch& batch);
+/// Erases a bounded number of the traces that lead nowhere any more, the oldest first. `next`
+/// is empty at first, and lets each call go on where the last one stopped.
+[[nodiscard]] Result<> erase_dead_traces(const Views& views, store::Batch& batch,
+                                         std::string& next);
 
 }  // namespace vcp::server

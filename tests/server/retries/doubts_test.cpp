@@ -157,11 +157,29 @@ TEST_F(DoubtsTest, ATraceLastsAsLongAsItsSource) {
     deletion.erase(store::Table::finished, task.id.view());
     EXPECT_TRUE(TraceWriter(views_, deletion).add(task.id) && backend_.commit(deletion));
     store::Batch sweep;
-    EXPECT_TRUE(erase_dead_traces(views_, sweep) && backend_.commit(sweep));
+    std::string next;
+    EXPECT_TRUE(erase_dead_traces(views_, sweep, next) && backend_.commit(sweep));
     return read_trace(views_, middle->id).value().rests_on.size();
   };
   EXPECT_EQ(links_after_deleting(*middle), 1U);
   EXPECT_EQ(links_after_deleting(*source), 0U);
+}
+
+TEST_F(DoubtsTest, ADeadTraceBehindManyLastingOnesIsErasedByALaterSweep) {
+  store::Batch traces;
+  for (int i = 0; i < 20'000; ++i) {
+    traces.put(store::Table::meta, "trace/" + std::to_string(1'000'000'000'000'000 + i), "");
+  }
+  const TaskId dead{{0xff}};
+  traces.put(store::Table::meta, "trace/" + std::string(dead.view()), TaskId{{0xfe}}.view());
+  ASSERT_TRUE(backend_.commit(traces));
+  std::string next;
+  for (const std::size_t links : {1U, 0U}) {
+    store::Batch sweep;
+    EXPECT_TRUE(erase_dead_traces(views_, sweep, next) && backend_.commit(sweep));
+    EXPECT_EQ(read_trace(views_, dead).value().rests_on.size(), links);
+  }
+  EXPECT_EQ(next, "");
 }
 
 }  // namespace
