@@ -36,22 +36,27 @@ std::string authors_word(const Report& report) {
 std::string render_inputs(const Report& report) {
   std::string text = "inputs: " + std::to_string(report.matched_inputs) +
                      " matched to their sources, " + std::to_string(report.authors_inputs.size()) +
-                     " from the author";
-  const auto equal = std::ranges::count_if(
-      report.authors_inputs, [](const auto& each) { return !each.second.equal_to.empty(); });
-  if (equal > 0) {
-    text += ", of which an earlier task wrote the bytes of " + std::to_string(equal) +
-            "; equal bytes are all that this shows";
-  }
-  text += '\n';
+                     " from the author\n";
   std::size_t shown = 0;
   for (const auto& [input, found] : report.authors_inputs) {
     if (++shown > kMaxShownInputs) return text + "  --json lists the others\n";
     text += "  " + input.second.to_string() + " " + plain_text(input.first) + ", " +
-            counted(found.size, "byte");
-    text += found.equal_to.empty() ? "\n" : ", equal to a result of task " + found.equal_to + "\n";
+            counted(found.size, "byte") + "\n";
   }
   return text;
+}
+
+std::string render_equal_inputs(const Report& report) {
+  std::string lines;
+  std::size_t count = 0;
+  for (const auto& [input, found] : report.authors_inputs) {
+    if (found.equal_to.empty() || ++count > kMaxShownInputs) continue;
+    lines += "  " + plain_text(input.first) + " equals a result of task " + found.equal_to + '\n';
+  }
+  if (count == 0) return {};
+  if (count > kMaxShownInputs) lines += "  --json lists the others\n";
+  return "inputs: an earlier task wrote the bytes of " + std::to_string(count) +
+         " of the author's; equal bytes are all that this shows\n" + lines;
 }
 
 const char* hash_verdict(const Report& report) {
@@ -67,7 +72,7 @@ std::string render_report(const Report& report) {
   };
   std::string text = render_findings(report.findings);
   text += "folder: " + report.hash.to_string() + ", " + hash_verdict(report) + '\n';
-  text += render_inputs(report);
+  text += render_inputs(report) + render_equal_inputs(report);
   text += "the author's word: " + authors_word(report);
   text += "\nfiles intact: " + share(report.intact);
   text += "\nlogged under your key: ";
