@@ -59,7 +59,8 @@ class NodeRankings {
     std::erase(kept_, ranking);
     kept_.push_back(std::move(ranking));
     if (kept_.size() <= kMaxKept) return;
-    kept_.erase(std::ranges::max_element(kept_, {}, [&kept = kept_](const Ptr& each) {
+    const std::span<const Ptr> kept = kept_;
+    kept_.erase(std::ranges::max_element(kept_, {}, [kept](const Ptr& each) {
       return std::ranges::count(kept, each->reader, &NodeRanking::reader);
     }));
   }

@@ -56,7 +56,8 @@ std::vector<Audience::Topic> Audience::topics_for(const EventFilter& filter) con
     conditions.push_back(topic(Subject::tag, key, value));
   if (filter.owner) conditions.push_back(topic(Subject::owner, *filter.owner));
   if (conditions.empty()) conditions.push_back(topic(Subject::any_task));
-  topics.push_back(std::ranges::min(conditions, {}, [&by_topic = by_topic_](Topic each) {
+  const auto& by_topic = by_topic_;  // The analysis of locks does not see the lock from a lambda.
+  topics.push_back(std::ranges::min(conditions, {}, [&](Topic each) {
     const auto readers = by_topic.find(each);
     return readers == by_topic.end() ? 0 : readers->second.size();
   }));
