@@ -81,7 +81,7 @@ function typeOf(schema) {
   return joined(
     types.map((type) => {
       if (type === "array" && schema.items) return ["array of ", ...typeOf(schema.items)];
-      if (type === "object" && schema.additionalProperties) {
+      if (type === "object" && typeof schema.additionalProperties === "object") {
         return ["object of ", ...typeOf(schema.additionalProperties)];
       }
       return [schema.format || (schema.contentEncoding ? schema.contentEncoding : type)];

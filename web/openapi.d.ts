@@ -60,7 +60,7 @@ declare namespace OpenApi {
     required?: string[];
     /** `true` allows any value. */
     properties?: Record<string, Schema | true>;
-    additionalProperties?: Schema | false;
+    additionalProperties?: Schema | boolean;
     minimum?: number;
     maximum?: number;
     minLength?: number;
