@@ -56,11 +56,11 @@ std::vector<Audience::Topic> Audience::topics_for(const EventFilter& filter) con
     conditions.push_back(topic(Subject::tag, key, value));
   if (filter.owner) conditions.push_back(topic(Subject::owner, *filter.owner));
   if (conditions.empty()) conditions.push_back(topic(Subject::any_task));
-  const auto& by_topic = by_topic_;  // The analysis of locks does not see the lock from a lambda.
-  topics.push_back(std::ranges::min(conditions, {}, [&](Topic each) {
-    const auto readers = by_topic.find(each);
-    return readers == by_topic.end() ? 0 : readers->second.size();
-  }));
+  const auto count_readers = [this](Topic each) VCP_REQUIRES(mutex_) {
+    const auto readers = by_topic_.find(each);
+    return readers == by_topic_.end() ? 0 : readers->second.size();
+  };
+  topics.push_back(std::ranges::min(conditions, {}, count_readers));
   return topics;
 }
 
