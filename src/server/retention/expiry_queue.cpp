@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "records/records.hpp"
+#include "retries/attempts.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -52,7 +53,7 @@ struct ExpiryQueue::Progress {
 
   [[nodiscard]] bool wants(Time ended_at, bool is_spared = false) const {
     const std::uint64_t found =
-        expired.tasks.size() + in_sets + (is_spared ? request.transient : 0);
+        expired.tasks.size() + in_sets + expired.uncounted + (is_spared ? request.transient : 0);
     return found < request.surplus || ended_at <= request.ended_before;
   }
 
@@ -65,6 +66,9 @@ struct ExpiryQueue::Progress {
 Result<ExpiryQueue::Expired> ExpiryQueue::scan(const Request& request) {
   accept(request);
   Progress progress{.request = request};
+  if (request.surplus > 0) {
+    VCP_TRY_ASSIGN(progress.expired.uncounted, count_tasks_with_repairs(backend_));
+  }
   do {
     VCP_TRY_ASSIGN(const bool advanced, advance(progress));
     progress.expired.more = advanced;

@@ -62,6 +62,9 @@ class ExpiryQueue {
     std::vector<Entry> running_sets;  ///< To be returned when they have ended.
     TaskId reached;                   ///< The last task that was read in order of creation.
     bool more = false;                ///< Whether the scan stopped at a limit on its work.
+    /// How much of the surplus is due to repairs. A task and its repair count as one, because the
+    /// repairs of later stages, and clients that hold its id, find the new result through it.
+    std::uint64_t uncounted = 0;
   };
 
   ExpiryQueue(const store::Backend& backend, const SetRegistry& sets, const ResumableStates& states)

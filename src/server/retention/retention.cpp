@@ -152,7 +152,8 @@ bool Retention::is_scan_due() const {
   const std::uint64_t slack =
       std::min<std::uint64_t>(keep_.ended_tasks.value_or(0) / 10, kMaxExpiredPerScan);
   // All tasks of a running set are retained, so a large one must not cause a scan in every cycle.
-  return surplus() > slack && ended_.kept() > kept_at_empty_scan_ + kept_at_empty_scan_ / 10;
+  return surplus() > uncounted_ + slack &&
+         ended_.kept() > kept_at_empty_scan_ + kept_at_empty_scan_ / 10;
 }
 
 /// Notes the tasks that end behind the position of the scans. A running scan may pass any task.
@@ -223,7 +224,9 @@ void Retention::finish_scan(Transaction& transaction, const Result<ExpiryQueue::
   std::erase_if(next_.ended_late, [this](const TaskId& id) { return id > scanned_to_; });
   blocked_.insert(blocked_.end(), expired->running_sets.begin(), expired->running_sets.end());
   if (expired->more || !expired->sets.empty()) scan_again_ = true;
-  if (!expired->tasks.empty()) kept_at_empty_scan_ = 0;
+  // The deleted tasks may have had repairs, so the next scan must count them again.
+  uncounted_ = expired->tasks.empty() && expired->sets.empty() ? expired->uncounted : 0;
+  if (!expired->tasks.empty() || surplus() <= uncounted_) kept_at_empty_scan_ = 0;
 }
 
 Result<> Retention::delete_expired(Transaction& transaction, const ExpiryQueue::Expired& expired) {

@@ -78,6 +78,7 @@ class Retention final : public Consumer {
   std::string next_trace_;
   bool scanning_ = false;
   bool scan_again_ = false;
+  std::uint64_t uncounted_ = 0;           ///< the part of the surplus that is due to repairs
   std::uint64_t kept_at_empty_scan_ = 0;  ///< tasks retained when a scan last found none to delete
 };
 

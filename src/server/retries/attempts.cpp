@@ -22,8 +22,11 @@ namespace {
 /// Returns the key in Table::meta whose value is the id of the task's retry.
 std::string retry_key(const TaskId& task) { return std::string("retry/").append(task.view()); }
 
-/// Returns the same for its repair.
-std::string repair_key(const TaskId& task) { return std::string("repair/").append(task.view()); }
+constexpr std::string_view kRepairKeys = "repair/";
+constexpr std::string_view kRepairKeysEnd = "repair0";
+
+/// Returns the key in Table::meta whose value is the id of the task's latest repair.
+std::string repair_key(const TaskId& task) { return std::string(kRepairKeys).append(task.view()); }
 
 Result<std::optional<TaskId>> read_noted_id(const Views& views, const std::string& key) {
   VCP_TRY_ASSIGN(const auto stored, views.store.get(store::Table::meta, key));
@@ -122,6 +125,17 @@ void note_repair(store::Batch& batch, const TaskId& task, const TaskId& repair) 
 
 void forget_repair(store::Batch& batch, const TaskId& task) {
   batch.erase(store::Table::meta, repair_key(task));
+}
+
+Result<std::uint64_t> count_tasks_with_repairs(const store::Backend& backend) {
+  std::uint64_t count = 0;
+  const auto add = [&count](std::string_view, std::string_view) {
+    ++count;
+    return true;
+  };
+  VCP_TRY(
+      backend.scan(store::Table::meta, kRepairKeys, kRepairKeysEnd, store::Order::ascending, add));
+  return count;
 }
 
 Result<TaskPtr> find_repair(const Views& views, const TaskId& task) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -37,6 +38,9 @@ void forget_retry(store::Batch& batch, const TaskId& task);
 /// Records that `repair` is the latest repair of `task`. `forget_repair` erases that record.
 void note_repair(store::Batch& batch, const TaskId& task, const TaskId& repair);
 void forget_repair(store::Batch& batch, const TaskId& task);
+
+/// Returns how many of the kept tasks have a repair, whatever has become of it.
+[[nodiscard]] Result<std::uint64_t> count_tasks_with_repairs(const store::Backend& backend);
 
 /// Returns the latest repair of a task, or the last segment of that repair, or null.
 [[nodiscard]] Result<model::TaskPtr> find_repair(const Views& views, const TaskId& task);

@@ -236,6 +236,21 @@ def test_only_readers_of_a_changed_result_run_again(job: Job) -> None:
     assert job.task(third)["repaired_as"] == new["task_id"]
 
 
+def test_a_repair_displaces_nothing_from_a_full_store(start_daemon: Any, start_node: Any) -> None:
+    job = Job(start_daemon(args=["--retain-ended-tasks", "6"]), start_node)
+    first, second, third = three_stages(job, b"false")
+    stages = job.repair(f"sets/{first}/retry/dependents")["repair"]["stages"]
+    assert [(stage["id"], stage["changed"]) for stage in stages] == [
+        (first, 1), (second, 1), (third, 1)]
+    job.daemon.restart()
+    assert output_of(job.task(stages[2]["retry_id"])) == b"a" * 10
+    assert [len(job.rows(stage)) for stage in (first, second)] == [2, 2]
+
+    for _ in range(6):
+        tasks.completed(job.api, modules.printing("new"))
+    eventually(lambda: len(job.api.items("tasks")) <= 6, "newer work displaces the pipeline")
+
+
 def test_a_confirmed_source_clears_its_readers(job: Job) -> None:
     first, _, third = three_stages(job, b"aaaaa")
     assert job.task(third)["suspect_inputs"]

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "records/records.hpp"
+#include "retries/attempts.hpp"
 #include "vcp/store/memory.hpp"
 
 namespace vcp::server {
@@ -76,6 +77,16 @@ class Expiry : public testing::Test {
   ExpiryQueue queue_{backend_, sets_, states_};
   int scans_ = 0;
 };
+
+TEST_F(Expiry, CountsATaskAndItsRepairAsOne) {
+  const TaskId oldest = end(make(1), 1);
+  const TaskId suspect = end(make(2), 2);
+  store::Batch batch;
+  note_repair(batch, suspect, end(make(3), 3));
+  ASSERT_TRUE(backend_.commit(batch));
+  EXPECT_EQ(expire({.surplus = 1}), Ids{});
+  EXPECT_EQ(expire({.surplus = 2}), Ids{oldest});
+}
 
 TEST_F(Expiry, YieldsManyTasksInOrderOfEndingWithOneScanForEachBatch) {
   std::vector<std::pair<std::int64_t, TaskId>> all;
