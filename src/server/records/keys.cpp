@@ -49,6 +49,10 @@ void note_replaced(store::Batch& batch, const model::SetId& set, const TaskId& t
   batch.put(store::Table::meta, replaced_prefix(set).append(task.view()), "");
 }
 
+std::string restart_key(const model::SetId& set) {
+  return std::string("restart/").append(set.view());
+}
+
 std::string offender_key(const model::Node& node) {
   // Several nodes can have had the same name, one after the other.
   std::string key = std::string(kOffenderKeys) + owned_key(node.id().value, "");

@@ -37,6 +37,9 @@ using Tag = std::pair<std::string, std::string>;
 /// Records that `task` was replaced in its set, so that it is deleted with the set.
 void note_replaced(store::Batch& batch, const model::SetId& set, const TaskId& task);
 
+/// Returns the key in Table::meta that exists while a repair submits the cancelled rows of a set.
+[[nodiscard]] std::string restart_key(const model::SetId& set);
+
 /// The keys in Table::meta of the nodes that were caught and then removed.
 inline constexpr std::string_view kOffenderKeys = "offender/";
 inline constexpr std::string_view kOffenderKeysEnd = "offender0";

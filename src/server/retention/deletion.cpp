@@ -276,6 +276,7 @@ Result<> SetDeletion::delete_members(Transaction& transaction) {
   VCP_TRY_ASSIGN(const DeletedTasks counts, delete_tasks(transaction, members));
   postponed_ = postponed_ || counts.needed > 0;
   done_ = weight < kMaxDeletedPerCycle;
+  if (done_) transaction.batch.erase(Table::meta, restart_key(id_));
   if (done_ && !postponed_) transaction.batch.erase(Table::meta, deleted_set_key(id_));
   return {};
 }

@@ -58,4 +58,13 @@ Result<RetryTasks::Outcome> RetryTasks::run(Transaction& transaction) {
   return outcome;
 }
 
+Result<bool> MarkRestart::run(Transaction& transaction) const {
+  if (is_unfinished) {
+    transaction.batch.put(store::Table::meta, restart_key(set), "");
+  } else {
+    transaction.batch.erase(store::Table::meta, restart_key(set));
+  }
+  return is_unfinished;
+}
+
 }  // namespace vcp::server

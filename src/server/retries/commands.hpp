@@ -37,4 +37,18 @@ struct RetryTasks {
   [[nodiscard]] Result<Outcome> run(Transaction& transaction);
 };
 
+/// Records whether a repair has yet to submit some rows that a false failure has cancelled. The set
+/// itself no longer says so once it has been reopened, and the rows take many commits.
+struct MarkRestart {
+  model::SetId set;
+  bool is_unfinished = false;
+
+  [[nodiscard]] Result<bool> run(Transaction& transaction) const;
+};
+
+/// Changes nothing. Like any command, it is answered once all earlier commits are durable.
+struct AwaitDurability {
+  [[nodiscard]] static Result<bool> run(Transaction& /*transaction*/) { return true; }
+};
+
 }  // namespace vcp::server

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "attempts.hpp"
+#include "records/keys.hpp"
 #include "start.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
@@ -90,7 +91,7 @@ std::optional<std::string> obstacle_to_new_files(const Views& views, const model
 bool reads_unsettled_set(const Views& views, const model::Task& task) {
   return std::ranges::any_of(lenders_of(*task.spec), [&views](const model::WorkId& id) {
     const model::SetPtr set = views.sets.find({id.bytes});
-    return set && (set->repairing > 0 || was_stopped_by_false_failure(*set));
+    return set && (set->repairing > 0 || needs_restart(views, *set).value_or(true));
   });
 }
 
@@ -166,8 +167,11 @@ Result<std::optional<PlannedRepair>> plan_repair(const Views& views, DoubtSearch
   return plan_if_ready(views, doubts, row, round, report);
 }
 
-bool was_stopped_by_false_failure(const model::Set& set) {
-  return set.failed == 0 && set.results_changed > 0 && names_failed_task(set.given_up);
+Result<bool> needs_restart(const Views& views, const model::Set& set) {
+  if (set.failed > 0 || set.results_changed == 0) return false;
+  if (!set.given_up.empty()) return names_failed_task(set.given_up);
+  VCP_TRY_ASSIGN(const auto mark, views.store.get(store::Table::meta, restart_key(set.id)));
+  return mark.has_value();
 }
 
 void RepairCounts::add(const RepairCounts& more) {

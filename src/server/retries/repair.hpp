@@ -77,8 +77,9 @@ inline constexpr FieldSpec kRepairReportField{.name = "repair",
                                               .empty = Empty::left_out,
                                               .schema = "RepairReport"};
 
-/// Returns whether a set was stopped by a failure, and repairs have refuted all of its failures.
-[[nodiscard]] bool was_stopped_by_false_failure(const model::Set& set);
+/// Returns whether repairs have refuted all the failures that stopped a set, and its cancelled rows
+/// have not all been submitted again. Blocks on disk I/O.
+[[nodiscard]] Result<bool> needs_restart(const Views& views, const model::Set& set);
 
 struct PlannedRepair {
   model::TaskPtr old;

@@ -369,6 +369,24 @@ def test_the_rows_that_a_false_failure_cancelled_run_before_their_reader(job: Jo
     assert job.outputs(second) == [b"a" * 10]
 
 
+def test_cancelled_rows_are_not_stranded_by_a_stop_between_their_commits(job: Job) -> None:
+    set_id = job.sweep(4, modules.printing("true"), "cancel")
+    job.answer(b"", "trap")
+    assert job.ended(set_id)["cancelled"] == 3
+    catch(job.liar)
+    job.daemon.args += ["--max-pending-per-owner", "1"]
+    job.daemon.restart()
+    job.add_sound_node()
+    path = f"sets/{set_id}/retry"
+    job.step(path)
+    assert job.ended(set_id)["results_changed"] == 1
+    assert job.step(path)["cancelled"] > 0
+    job.daemon.crash()
+    job.repair(path)
+    assert job.ended(set_id)["status"] == "completed"
+    assert job.outputs(set_id) == [b"true"] * 4
+
+
 def test_a_row_in_segments_is_repaired_from_its_first_segment(job: Job) -> None:
     set_id = job.sweep(1, modules.counting_in_state(3), segments=9)
     job.answer(b"", x=b"false", exit_code=75)

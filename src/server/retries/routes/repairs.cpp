@@ -78,17 +78,26 @@ Async<Result<>> submit_repairs(State& api, const http::Principal& who,
 Async<Result<>> restart_if_falsely_stopped(State& api, const http::Principal& who,
                                            RepairedStage& report) {
   const model::SetPtr set = api.views.sets.find({report.stage.id.bytes});
-  if (!set || !server::was_stopped_by_false_failure(*set)) co_return Result<>();
+  if (!set) co_return Result<>();
+  const auto look = [&] { return server::needs_restart(api.views, *set); };
+  VCP_CO_TRY_ASSIGN(const bool is_needed, co_await api.pools.quick.run(look));
+  if (!is_needed) co_return Result<>();
+  server::MarkRestart mark{.set = set->id, .is_unfinished = true};
+  VCP_CO_TRY(co_await api.coordinator.send(mark));
   const RetryRequest plain;
   RetryProgress progress;
   const Result<> retried =
       co_await retry_members(api, who, set->id, SetRetry::plain, plain, progress);
-  if (retried) co_return retried;
-  // The set is no longer stopped, so no later step would come back to this.
+  if (retried) {
+    mark.is_unfinished = false;
+    VCP_CO_TRY(co_await api.coordinator.send(mark));
+    co_return Result<>();
+  }
   Error error = retried.error();
+  if (error.code == Code::rate_limited) co_return note_refused_repair(error, report);
   error.code = Code::conflict;
   error.message = "a false failure had stopped set " + set->id.to_string() +
-                  "; retry its cancelled tasks, and then repeat the repair: " + error.message;
+                  ", and its cancelled tasks could not be submitted again: " + error.message;
   co_return std::unexpected(std::move(error));
 }
 
@@ -100,9 +109,8 @@ Async<Result<>> repair_stage(State& api, const http::Principal& who,
     ++report.counts.running;
     co_return Result<>();
   }
-  // The store shows all earlier repairs once any command is durable.
-  const server::IsCancelling no_change{};
-  VCP_CO_TRY(co_await api.coordinator.send(no_change));
+  const server::AwaitDurability earlier_repairs{};
+  VCP_CO_TRY(co_await api.coordinator.send(earlier_repairs));
   for (std::optional<std::uint32_t> next = 0; next;) {
     std::vector<PlannedRepair> planned;
     const auto plan_page = [&]() -> Result<bool> {

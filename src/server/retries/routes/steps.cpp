@@ -35,8 +35,8 @@ struct FixedRenderer {
 Async<Handled> store_response(State& api, const Principal& who,
                               const std::optional<server::IdempotencyKey>& idempotency_key,
                               std::string body) {
-  Result<server::IsCancelling> no_change = not_found("response");
-  if (!body.empty()) no_change = server::IsCancelling{};
+  Result<server::AwaitDurability> no_change = not_found("response");
+  if (!body.empty()) no_change = server::AwaitDurability{};
   const FixedRenderer render{.body = std::move(body)};
   VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(no_change, render, token_of(who),
                                                                   idempotency_key));
