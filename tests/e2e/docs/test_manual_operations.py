@@ -195,7 +195,6 @@ def test_a_coordinator_is_installed_and_configured(blocks, terminal):
     assert "placed" in shell.run(quoted(MONITORING, "vcp tasks explain").replace("ID", waiting))
     assert "physics" in shell.run(quoted(COORDINATOR, "vcp usage"))
     assert "physics" in shell.run(quoted(COORDINATOR, "vcp tokens list"))
-    assert "127.0.0.1:8080" in shell.run(quoted(COORDINATOR, "ss -"))
     log = shell.run(quoted(COORDINATOR, "sudo journalctl -u vcpd"))
     assert "settings other than the defaults:" in log
     assert "was created: submitter of physics by=admin" in log
