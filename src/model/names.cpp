@@ -21,6 +21,7 @@ constexpr Names<5> kStrategies{"weighted", "round_robin", "least_loaded", "laten
                                "spread"};
 constexpr Names<5> kVerificationModes{"none", "quorum", "recheck", "auto", "proof"};
 constexpr Names<4> kJudgements{"open", "accepted", "disputed", "inconclusive"};
+constexpr Names<3> kCheckOutcomes{"right", "wrong", "not_compared"};
 constexpr Names<4> kAudits{"undecided", "nobody", "coordinator", "node"};
 constexpr Names<4> kSetStatuses{"running", "completed", "failed", "cancelled"};
 constexpr Names<2> kOnFailures{"continue", "cancel"};
@@ -51,6 +52,7 @@ std::span<const std::string_view> names_of(Strategy) { return kStrategies; }
 std::span<const std::string_view> names_of(VerificationMode) { return kVerificationModes; }
 std::span<const std::string_view> names_of(Judgement) { return kJudgements; }
 std::span<const std::string_view> names_of(Audit) { return kAudits; }
+std::span<const std::string_view> names_of(CheckOutcome) { return kCheckOutcomes; }
 std::span<const std::string_view> names_of(SetStatus) { return kSetStatuses; }
 std::span<const std::string_view> names_of(OnFailure) { return kOnFailures; }
 std::span<const std::string_view> names_of(AfterFailure) { return kAfterFailures; }

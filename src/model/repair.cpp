@@ -26,7 +26,9 @@ TaskId source_of_randomness(const Task& task) {
 void make_repair_of(const Task& old, TaskSpec& spec) {
   Repair repair{.of = old.id, .had_failed = old.status == TaskStatus::failed};
   for (const NodeResult& answer : old.node_results) {
-    if (is_accepted_answer(answer) && !answer.only_confirms) {
+    // No node may confirm an answer that the coordinator has found wrong.
+    if (is_accepted_answer(answer) && !answer.only_confirms &&
+        !old.was_found(CheckOutcome::wrong)) {
       repair.answers.push_back(digest_of(answer));
     }
   }

@@ -49,6 +49,7 @@ struct Scheduler::Parts {
 
   Planner planner{settings, random, nodes};
   Judge judge{settings, clock, nodes};
+  Disagreements disagreements{clock, nodes};
 
   Presence presence{settings, clock, nodes, polls};
   Accounts accounts{classes, nodes};
@@ -77,8 +78,8 @@ struct Scheduler::Parts {
                        backlog, refusals, dependencies}};
   Segments segments{sets, tasks, backlog};
   Audits audits{{settings, random, nodes, tasks, draws, backlog}};
-  Verifier verifier{{clock, nodes, tasks, leases, planner, judge, draws, credits, prefetch, backlog,
-                     refusals, files, audits, lifecycle, segments}};
+  Verifier verifier{{clock, nodes, tasks, leases, planner, judge, disagreements, draws, credits,
+                     prefetch, backlog, refusals, files, audits, lifecycle, segments}};
   Copies copies{
       {clock, nodes, sets, tasks, leases, planner, candidates, stragglers, lottery, verifier}};
 
@@ -317,6 +318,15 @@ void Scheduler::verified(Time now, const TaskId& id, const Verdict& verdict) {
   at(now).verifier.verified(id, verdict);
 }
 
+void Scheduler::convict(Time now, Offence offence) {
+  const Lease any{.node = offence.node, .granted_at = now};
+  at(now).nodes.note_offence(any, std::move(offence));
+}
+
+void Scheduler::convict_departed(Time now, Node last, Offence offence) {
+  at(now).nodes.note_offence_of_departed(std::move(last), std::move(offence));
+}
+
 void Scheduler::touch(Time now, const TaskId& id) {
   Tasks& tasks = at(now).tasks;
   if (TaskEntry* const entry = tasks.find_active(id)) tasks.edit(*entry);
@@ -491,7 +501,11 @@ std::vector<NodeId> Scheduler::expired_nodes(Time now) const { return parts_->no
 
 WaitStatus Scheduler::wait_status(Time now, const TaskId& id) const {
   const TaskEntry* const entry = parts_->tasks.find_active(id);
-  return entry ? parts_->waits.status_of(now, *entry) : WaitStatus();
+  if (entry == nullptr) return {};
+  WaitStatus status = parts_->waits.status_of(now, *entry);
+  status.answers_differ = parts_->disagreements.is_open(id);
+  status.is_answer_held = parts_->disagreements.is_held(id);
+  return status;
 }
 
 std::vector<WaitReason> Scheduler::pending_reasons(Time now, std::span<const TaskId> ids) const {

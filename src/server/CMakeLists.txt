@@ -54,7 +54,7 @@ if(TARGET PkgConfig::TCMALLOC)
 endif()
 
 # Nothing here runs for each task, lease, proof or parameter of a model.
-vcp_parts_run_rarely(vcp_rest api/all_endpoints backup invitations links modules proofs/routes/circuit
+vcp_parts_run_rarely(vcp_rest api/all_endpoints backup checks invitations links modules proofs/routes/circuit
                      rest/bulk_deletion rest/openapi retention retries partial
                      "system/routes/(demand|gauge_text|page)" "tasks/routes/(cancel|expla|waiting)" tokens
                      api/process_metrics training webhooks)

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "checks/check.hpp"
 #include "records/invitation.hpp"
 #include "records/training/kept_round.hpp"
 #include "records/training/records.hpp"
@@ -33,13 +34,14 @@ void read(std::string_view bytes) {
 }
 
 constexpr std::array kReaders{
-    &read<decode_node>,          &read<decode_task>,       &read<decode_token>,
-    &read<decode_module>,        &read<decode_blob>,       &read<decode_idempotency_record>,
-    &read<decode_content>,       &read<decode_counts>,     &read<decode_fl_job>,
-    &read<decode_fl_update>,     &read<decode_fl_round>,   &read<decode_circuit>,
-    &read<decode_invitation>,    &read<decode_fl_site>,    &read<decode_fl_evaluation>,
-    &read<decode_webhook>,       &read<decode_delivery>,   &read<decode_secure_message>,
-    &read<decode_fl_kept_round>, &read<decode_tagged_set>, &read<decode_resumable>};
+    &read<decode_node>,          &read<decode_task>,        &read<decode_token>,
+    &read<decode_module>,        &read<decode_blob>,        &read<decode_idempotency_record>,
+    &read<decode_content>,       &read<decode_counts>,      &read<decode_fl_job>,
+    &read<decode_fl_update>,     &read<decode_fl_round>,    &read<decode_circuit>,
+    &read<decode_invitation>,    &read<decode_fl_site>,     &read<decode_fl_evaluation>,
+    &read<decode_webhook>,       &read<decode_delivery>,    &read<decode_secure_message>,
+    &read<decode_fl_kept_round>, &read<decode_tagged_set>,  &read<decode_resumable>,
+    &read<decode_check>,         &read<decode_checked_rows>};
 
 }  // namespace
 

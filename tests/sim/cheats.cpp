@@ -14,12 +14,14 @@
 
 #include "scheduler/draws/cheating_mesh.hpp"
 #include "scheduler/verification/baited_mesh.hpp"
+#include "scheduler/verification/disputed_mesh.hpp"
 #include "stretches/day_mesh.hpp"
 
 namespace {
 
 using namespace vcp::scheduler::cheating_mesh;
 namespace baited_mesh = vcp::scheduler::baited_mesh;
+namespace disputed_mesh = vcp::scheduler::disputed_mesh;
 namespace day_mesh = vcp::sim::day_mesh;
 using vcp::Duration;
 using vcp::model::Verification;
@@ -263,26 +265,56 @@ void print_caught_nodes(std::uint32_t tasks, const Mix& mix) {
   }
 }
 
-/// Returns false if a repair has made a right row wrong.
+/// Returns false if a repair or a later check has made a right row wrong.
 bool print_repairs(std::uint64_t seeds, const Mix& mix) {
   constexpr std::uint32_t kRows = 5'000;
   std::puts(
       "| a deliberate lie wins the partners new draws, 8 of 20 nodes | suspect rows "
-      "| wrong after a plain rerun | wrong after a repair | failed repairs "
-      "| repairs that the coordinator ran |\n|---|---|---|---|---|---|");
+      "| wrong after a plain rerun | wrong after a repair | after a later check and a repair "
+      "| failed repairs "
+      "| repairs that the coordinator ran |\n|---|---|---|---|---|---|---|");
   bool is_sound = true;
   for (const baited_mesh::Mode& mode : baited_mesh::kModes) {
     const baited_mesh::Figures rerun =
         simulate(mode, baited_mesh::Remedy::rerun, kRows, seeds, mix);
     const baited_mesh::Figures repair =
         simulate(mode, baited_mesh::Remedy::repair, kRows, seeds, mix);
-    std::printf("| %s | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %.0f %% |\n",
+    const baited_mesh::Figures checked =
+        simulate(mode, baited_mesh::Remedy::check_and_repair, kRows, seeds, mix);
+    std::printf("| %s | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64
+                " | %.0f %% |\n",
                 std::string(mode.name).c_str(), repair.suspect, rerun.turned_wrong,
-                repair.turned_wrong, repair.not_replaced,
+                repair.turned_wrong, checked.turned_wrong + checked.framed, repair.not_replaced,
                 percent(repair.coordinator_runs, repair.suspect));
-    is_sound = is_sound && repair.turned_wrong == 0;
+    is_sound = is_sound && repair.turned_wrong + checked.turned_wrong + checked.framed == 0;
   }
   return is_sound;
+}
+
+void print_disputes(std::uint64_t seeds) {
+  constexpr std::uint32_t kTasks = 2'000;
+  std::puts(
+      "| one liar, 2,000 adaptive tasks | nodes | completed | seconds | wrong | since it was "
+      "contradicted | offences of honest nodes | runs of the coordinator "
+      "|\n|---|---|---|---|---|---|---|---|");
+  for (const std::size_t nodes : {2U, 3U, 10U}) {
+    for (const auto& [name, liar] : disputed_mesh::kStrategies) {
+      std::vector<disputed_mesh::Figures> runs;
+      while (runs.size() < seeds) {
+        runs.push_back(disputed_mesh::Simulation(nodes, liar, runs.size()).run(kTasks));
+      }
+      const auto mean = [&](auto member) {
+        double sum = 0;
+        for (const disputed_mesh::Figures& each : runs) sum += static_cast<double>(each.*member);
+        return sum / static_cast<double>(seeds);
+      };
+      using Run = disputed_mesh::Figures;
+      std::printf("| %s | %zu | %.1f %% | %.0f | %.1f | %.1f | %.1f | %.1f |\n",
+                  std::string(name).c_str(), nodes, 100 * mean(&Run::completed) / kTasks,
+                  mean(&Run::seconds), mean(&Run::wrong), mean(&Run::wrong_since_contradicted),
+                  mean(&Run::offences_of_honest_nodes), mean(&Run::coordinator_runs));
+    }
+  }
 }
 
 }  // namespace
@@ -303,8 +335,8 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(20, 1'000'000))
       ->capture_default_str();
   app.add_option("--only", only, "print one table")
-      ->check(CLI::IsMember(
-          {"refereed", "mixed", "auto", "costs", "days", "auto-days", "caught", "repair"}));
+      ->check(CLI::IsMember({"refereed", "mixed", "auto", "costs", "days", "auto-days", "caught",
+                             "disputes", "repair"}));
   std::string strategy;
   std::vector<std::string> strategies;
   for (const day_mesh::Cheats& cheats : day_mesh::kStrategies) strategies.emplace_back(cheats.name);
@@ -338,6 +370,8 @@ int main(int argc, char** argv) {
   if (only.empty() || only == "auto-days") print_automatic_days(days, mix);
   if (only.empty()) std::puts("");
   if (only.empty() || only == "caught") print_caught_nodes(days, mix);
+  if (only.empty()) std::puts("");
+  if (only.empty() || only == "disputes") print_disputes(seeds);
   if (only.empty()) std::puts("");
   if ((only.empty() || only == "repair") && !print_repairs(seeds, mix)) {
     std::fputs("error: a repair has made a right row wrong\n", stderr);

@@ -15,8 +15,8 @@ enum class Audit : std::uint8_t { undecided, nobody, coordinator, node };
 
 [[nodiscard]] std::span<const std::string_view> names_of(Audit);
 
-/// The state of the checks that the coordinator adds to the votes on a task. Apart from
-/// `end_rerun`, no transition undoes another. docs/internals/verification.md says when each occurs.
+/// The state of the checks that the coordinator adds to the votes on a task. Only `end_rerun` and
+/// `dismiss_referee` undo another transition. docs/internals/verification.md says when each occurs.
 class CheckState {
  public:
   // --- The coordinator's own run
@@ -43,10 +43,11 @@ class CheckState {
     gas_from_rerun_ = true;
   }
 
-  // --- The referee of a quorum that depends on nodes on probation
+  // --- The referee of a quorum that depends on nodes on probation, or lacks a deciding node
 
   [[nodiscard]] bool is_referee_called() const { return referee_called_; }
   void call_referee() { referee_called_ = true; }
+  void dismiss_referee() { referee_called_ = false; }
 
   // --- The choice of the quorum's nodes
 

@@ -242,6 +242,26 @@ void describe(Visitor& visit, Is<TaskCopies> auto& r) {
   visit(r.started, r.won, r.typical_ms);
 }
 
+enum class CheckOutcome : std::uint8_t { right, wrong, not_compared };
+
+[[nodiscard]] std::span<const std::string_view> names_of(CheckOutcome);
+
+/// The outcome of a run that the coordinator made after the task had completed.
+struct LaterCheck {
+  Time at = {};
+  CheckOutcome outcome = CheckOutcome::not_compared;
+  std::string detail = {};
+
+  friend bool operator==(const LaterCheck&, const LaterCheck&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<LaterCheck> auto& r) {
+  visit(r.at, {.name = "at"});
+  visit(r.outcome, {.name = "outcome"});
+  visit(r.detail, {.name = "detail", .help = "How it differs, or why it was not compared."});
+}
+
 /// The coordinator's record of a task. Published records are immutable; a change creates a new
 /// record.
 struct Task {
@@ -277,12 +297,18 @@ struct Task {
   BoxedDefault<TimeNeed> time_need;
   std::shared_ptr<const TaskHistory> history;  ///< Null if there is nothing to keep.
   BoxedOptional<Stretches> stretches;          ///< Set if the task has checkpoints.
+  BoxedOptional<LaterCheck> later_check;       ///< It changes neither the result nor the receipt.
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
   /// Returns the effective verification: the plan's if there is a plan, otherwise the spec's.
   [[nodiscard]] const Verification& verification() const {
     return plan ? plan->verification : spec->verification;
+  }
+
+  /// Returns whether the task has had a later check with this outcome.
+  [[nodiscard]] bool was_found(CheckOutcome outcome) const {
+    return later_check && later_check->outcome == outcome;
   }
 
   /// Returns the accepted result that stands for a rank, or null.

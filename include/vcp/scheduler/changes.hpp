@@ -49,9 +49,10 @@ struct Transition {
 /// A result that a check has contradicted. It puts its node on probation.
 struct Offence {
   NodeId node;
-  TaskId task;
+  TaskId task;                    ///< Zero if an administrator distrusts the node.
   bool is_doubt = false;          ///< The rules that the node declares may explain the difference.
   std::uint64_t shared_with = 0;  ///< Nodes with the same credential that now share the probation.
+  Time registered_at = {};        ///< Tells the node from others of its name.
 };
 
 /// Checkpoints of a task that have passed its verification. They replace all that it had from

@@ -70,4 +70,8 @@ struct Verdict {
 /// Returns why the coordinator runs a task that is in verification.
 [[nodiscard]] RerunPurpose purpose_of_rerun(const Task& task);
 
+/// Returns whether the coordinator acts as the referee of a quorum that has asked for none, because
+/// its answers differ and no further node can run it.
+[[nodiscard]] bool is_being_settled(const Task& task);
+
 }  // namespace vcp::scheduler

@@ -139,6 +139,13 @@ class Scheduler {
   /// Applies the verdict to a task in verification. Does nothing if the task has already ended.
   void verified(Time now, const TaskId& id, const Verdict& verdict);
 
+  /// Charges the registered node that the offence names, for a task that has ended.
+  void convict(Time now, Offence offence);
+
+  /// Charges a node that has been removed. `last` is its last record, whose `last_seen` says when
+  /// it left. A later node of its name is not affected, unless it has the same credential.
+  void convict_departed(Time now, Node last, Offence offence);
+
   /// Queues a task whose predecessors have ended. If the task borrows files, `files` replaces its
   /// file list and `lineage` names their sources. Returns null if the task itself has ended.
   [[nodiscard]] TaskPtr begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage = {});

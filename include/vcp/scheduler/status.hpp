@@ -118,6 +118,9 @@ struct WaitStatus {
   std::array<std::uint64_t, std::to_underlying(Obstacle::none) + 1> nodes{};
   std::optional<NodeId> drawn = {};  ///< The node that was drawn for the next replica.
   bool only_to_confirm = false;      ///< It has its quorum, and the next run only confirms that.
+  bool answers_differ = false;
+  bool is_answer_held =
+      false;  ///< Its one answer would do, if its node were not in a disagreement.
 
   [[nodiscard]] std::uint64_t nodes_with(Obstacle obstacle) const {
     return nodes.at(std::to_underlying(obstacle));

@@ -147,6 +147,9 @@ class Nodes {
   /// ephemeral node that is gone.
   void note_offence(const Lease& lease, Offence offence);
 
+  /// See Scheduler::convict_departed.
+  void note_offence_of_departed(Node last, Offence offence);
+
   void add_credit(Handle node, std::int32_t amount);
   void halve_credit(bool only_debts);
 
@@ -203,6 +206,8 @@ class Nodes {
   [[nodiscard]] std::vector<std::string> involved(const Task& task, auto name_of) const;
   void begin_life(Entry& entry);
   void update_time_left(Entry& entry);
+  void charge(Node& record, Offence offence);
+  void keep_offender(Node gone);
   std::uint64_t share_offences(const Node& offender);
   Node& edit(Entry& entry, bool durable);
   Node& edit_load(Entry& entry);

@@ -62,27 +62,39 @@ void Nodes::note_confirmed_stretch(const Lease& lease) {
 }
 
 void Nodes::note_offence(const Lease& lease, Offence offence) {
-  const auto charge = [&](Node& record) {
-    families_.pass_on_served_offences(record);
-    ++(offence.is_doubt ? record.doubted : record.disputed);
-    if (!offence.is_doubt) ++record.failed;
-    record.valid_in_a_row = record.confirmed_stretches = 0;
-    record.credit = std::min(record.credit, 0);
-    record.caught_at = clock_.wall_clock();
-    offence.shared_with = share_offences(record);
-    offences_.push_back(std::move(offence));
-  };
   if (const std::optional<Handle> node = find_holder(lease)) {
     Node& record = edit(*by_handle_[*node], true);
-    charge(record);
+    charge(record, std::move(offence));
     families_.put(*node, record);
   } else if (lease.holder) {
-    auto gone = std::make_shared<Node>(stand_in_for(lease));
-    gone->registration.ephemeral = true;  // Only such nodes leave a holder in their leases.
-    charge(*gone);
-    remember_offender(*gone);
-    removed_offenders_.push_back(std::move(gone));
+    Node gone = stand_in_for(lease);
+    gone.registration.ephemeral = true;  // Only such nodes leave a holder in their leases.
+    charge(gone, std::move(offence));
+    keep_offender(std::move(gone));
   }
+}
+
+void Nodes::note_offence_of_departed(Node last, Offence offence) {
+  charge(last, std::move(offence));
+  last.caught_at = last.last_seen;  // Any later lease under this name belongs to another node.
+  keep_offender(std::move(last));
+}
+
+void Nodes::charge(Node& record, Offence offence) {
+  families_.pass_on_served_offences(record);
+  ++(offence.is_doubt ? record.doubted : record.disputed);
+  if (!offence.is_doubt) ++record.failed;
+  record.valid_in_a_row = record.confirmed_stretches = 0;
+  record.credit = std::min(record.credit, 0);
+  record.caught_at = clock_.wall_clock();
+  offence.shared_with = share_offences(record);
+  offence.registered_at = record.registered_at;
+  offences_.push_back(std::move(offence));
+}
+
+void Nodes::keep_offender(Node gone) {
+  remember_offender(gone);
+  removed_offenders_.push_back(std::make_shared<const Node>(std::move(gone)));
 }
 
 /// Returns how many other nodes have taken over the offences.

@@ -111,6 +111,10 @@ void Verifier::add_result(TaskEntry& entry, const Node& node, Lease lease, const
   const Time reported_at = lease.granted_at + took;
   const bool on_probation = lease.screened && node.is_on_probation();
   lease.trusted = parts_.planner.still_trusts(lease, node);
+  if (lease.trusted && parts_.disagreements.is_contradicted(node.id())) {
+    lease.trusted = false;
+    parts_.disagreements.hold(task.id, node.id());
+  }
   auto result = std::make_shared<TaskResult>(report.result);
   if (task.stretches) {  // The time sizes the next stretch, and counts against the task's limit.
     result->execution_time_ms =
@@ -134,6 +138,7 @@ void Verifier::add_result(TaskEntry& entry, const Node& node, Lease lease, const
 void Verifier::restore(const Task& task) {
   if (is_fetching_state(task)) state_waits_.set(parts_.clock.now(), task.id);
   if (task.status == TaskStatus::verifying) to_verify_.push_back(task.id);
+  parts_.disagreements.update(task);
 }
 
 void Verifier::verified(const TaskId& id, const Verdict& verdict) {
@@ -164,6 +169,7 @@ void Verifier::settle_without_more_runs() {
 }
 
 void Verifier::advance() {
+  review_disagreements();
   while (const auto id = state_waits_.take_due(parts_.clock.now())) {
     TaskEntry* const entry = parts_.tasks.find_active(*id);
     if (entry == nullptr) continue;
@@ -197,6 +203,7 @@ void Verifier::run(TaskEntry& entry, NextStep next) {
     VCP_CHECK(!is_final(entry.record->status));
     next = std::visit([&](const auto& each) { return this->take(entry, each); }, next);
   }
+  parts_.disagreements.update(*entry.record);
 }
 
 NextStep Verifier::take(TaskEntry& entry, const step::CountVotes& count) {
@@ -262,6 +269,7 @@ NextStep Verifier::take(TaskEntry& entry, const step::Fail& failure) {
 }
 
 NextStep Verifier::take(TaskEntry& entry, const step::FailUnchecked& failure) {
+  if (is_being_settled(*entry.record)) return leave_unsettled(entry);
   parts_.judge.charge_for_undecided(*entry.record, failure.verdict);
   return step::Fail{.reason = RunStatus::no_agreement, .detail = failure.verdict.undecided};
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "audits.hpp"
+#include "disagreements.hpp"
 #include "draws/credits.hpp"
 #include "judge.hpp"
 #include "placement/backlog.hpp"
@@ -39,6 +40,7 @@ class Verifier {
     Leases& leases;
     Planner& planner;
     Judge& judge;
+    Disagreements& disagreements;
     Draws& draws;
     Credits& credits;
     Prefetch& prefetch;
@@ -66,9 +68,12 @@ class Verifier {
   /// Concludes the quorums that can get no more runs to confirm them or to decide their gas.
   void settle_without_more_runs();
 
-  /// Lets the coordinator do without the states that no node is left to supply.
+  /// Lets the coordinator do without the states that no node is left to supply, and settle the
+  /// disagreements that no node is left to decide.
   void advance();
-  [[nodiscard]] std::optional<Time> next_event() const { return state_waits_.next(); }
+  [[nodiscard]] std::optional<Time> next_event() const {
+    return earlier(state_waits_.next(), parts_.disagreements.next_event());
+  }
 
   void publish(Changes& changes);
 
@@ -78,6 +83,12 @@ class Verifier {
   [[nodiscard]] TaskEntry* find_verifying(const TaskId& id);
   [[nodiscard]] bool admit_team(Task& task);
   [[nodiscard]] NextStep await_verdict(TaskEntry& entry);
+
+  // Defined in settlement.cpp.
+  void review_disagreements();
+  void call_referee_if_stuck(TaskEntry& entry);
+  void trust_again(TaskEntry& entry);
+  [[nodiscard]] NextStep leave_unsettled(TaskEntry& entry);
 
   void run(TaskEntry& entry, NextStep next);
   static NextStep take(TaskEntry&, const step::Stop& stop) { return stop; }

@@ -39,6 +39,7 @@ void add_set_endpoints(Endpoints& endpoints);
 void add_set_retry_endpoints(Endpoints& endpoints);
 void add_dependents_endpoints(Endpoints& endpoints);
 void add_retry_advice_endpoints(Endpoints& endpoints);
+void add_check_endpoints(Endpoints& endpoints);
 void add_set_deletion_endpoints(Endpoints& endpoints);
 void add_circuit_endpoints(Endpoints& endpoints);
 void add_circuit_file_endpoints(Endpoints& endpoints);
@@ -92,6 +93,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_set_retry_endpoints(endpoints);
   add_dependents_endpoints(endpoints);
   add_retry_advice_endpoints(endpoints);
+  add_check_endpoints(endpoints);
   add_set_deletion_endpoints(endpoints);
   add_circuit_endpoints(endpoints);
   add_circuit_file_endpoints(endpoints);

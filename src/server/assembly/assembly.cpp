@@ -27,6 +27,8 @@ Assembly::Assembly(store::Backend& backend, store::ContentStore& files, const Cl
                .pools = {.quick = make_pool(io, options, options.pool_threads),
                          .slow = make_pool(io, options, 1),
                          .reruns = make_pool(io, options, options.pool_threads),
+                         .checks = make_pool(io, options,
+                                             RerunQueue::check_threads(options.pool_threads)),
                          .backup = make_pool(io, options, 1),
                          .bucket =
                              make_pool(io, options, options.bucket.contents ? kBucketThreads : 0),

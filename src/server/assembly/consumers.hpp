@@ -6,11 +6,13 @@
 #include "attempts/on_commit.hpp"
 #include "checkpoints/on_commit.hpp"
 #include "checkpoints/state_keeper.hpp"
+#include "checks/later_checks.hpp"
 #include "content/bucket/keeper.hpp"
 #include "content/on_commit.hpp"
 #include "engine/idempotency_store.hpp"
 #include "engine/single_writer.hpp"
 #include "events/on_commit.hpp"
+#include "nodes/departures.hpp"
 #include "nodes/offences.hpp"
 #include "nodes/on_commit.hpp"
 #include "options.hpp"
@@ -38,7 +40,8 @@ namespace vcp::server {
 struct Consumers {
   Consumers(Services& services, asio::io_context& io, store::Backend& backend, SingleWriter& writer,
             const Options& options)
-      : responses(services, writer.queue(), writer.gate(), options.keep_responses),
+      : reruns(services.pools, options.pool_threads),
+        responses(services, writer.queue(), writer.gate(), options.keep_responses),
         receipts(services.receipts, services.clock),
         states(services, options.keep_states),
         history(services.views.history),
@@ -51,13 +54,16 @@ struct Consumers {
         polls(writer.queue()),
         silent_nodes(writer.queue()),
         watches(services.clock, writer.queue()),
-        verifier(services, writer.queue(),
+        verifier(services, writer.queue(), reruns,
                  {io, writer.gate(), options.retry_delay, options.retry_timer}, options.rerun),
+        checks(services, writer.queue(), reruns, options.rerun),
         dependents(services, writer.queue(),
                    {io, writer.gate(), options.retry_delay, options.retry_timer}),
         retention(services, writer.queue(), writer.gate(), statistics.ended(), options.keep),
         bucket(services, writer.queue(), writer.gate(), options.bucket),
         content(services, backend, writer.gate()) {}
+
+  RerunQueue reruns;
 
   IdempotencyStore responses;
   ReceiptIssuer receipts;
@@ -66,6 +72,7 @@ struct Consumers {
   StateKeeper states;
   RecordWriter records;
   TaskIndexer indexes;
+  DepartureRecorder departures;
   HistoryRecorder history;
   FlRounds rounds;
   WebhookDispatcher webhooks;
@@ -78,13 +85,14 @@ struct Consumers {
   SilentNodes silent_nodes;
   Watches watches;
   TaskVerifier verifier;
+  LaterChecks checks;
   DependentTasks dependents;
   Retention retention;
   BucketKeeper bucket;
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 23> in_order = {
+  const std::array<Consumer*, 25> in_order = {
       &responses,
       &silent_nodes,
       &rounds,
@@ -100,6 +108,8 @@ struct Consumers {
       &states,
       &records,
       &indexes,
+      // Before the views, which still have the last record of a removed node.
+      &departures,
       &history,
       // Before the events, which take what was announced. Before the views, from which it learns
       // whether a set had already ended.
@@ -119,6 +129,7 @@ struct Consumers {
       &polls,
       &watches,
       &verifier,
+      &checks,
       &dependents,
       &retention,
       &bucket,

@@ -62,6 +62,9 @@ void index_ended(store::Batch& batch, const model::Task& task) {
       batch.put(Table::equal, key, task.id.view());
     }
   }
+  if (const std::string key = lone_seeded_key(*task.spec); !key.empty()) {
+    batch.put(Table::equal, key, task.id.view());
+  }
   if (const model::Evidence* proof = task.evidence()) {
     batch.put(Table::proofs, proof_key(proof->id, owned), "");
   }

@@ -26,6 +26,10 @@ void mark_as_copy(store::Batch& batch, Time now) {
 }
 
 Result<> mark_as_rewound(store::Batch& batch, const store::Backend& store, Time now) {
+  spdlog::warn(
+      "the store has gone back in time, so nodes that were caught since are trusted again, and "
+      "their results no longer show as suspect. Run `vcp nodes distrust NODE` for each that you "
+      "know of, and `vcp sets check ID --sample 300` on the results that matter");
   batch.put(Table::meta, kFlRewoundKey, to_rfc3339(now));
   VCP_TRY_ASSIGN(const auto last, stored_epoch(store));
   const std::chrono::microseconds since_1970 = now.time_since_epoch();

@@ -116,9 +116,10 @@ Result<server::OwnRun> Recheck::run(const model::Task& task, std::uint32_t rank,
   VCP_TRY_ASSIGN(report.result, node::hashed_result(lease, ran));
   report.result.execution_time_ms =
       static_cast<std::uint64_t>(std::chrono::duration_cast<Duration>(took).count());
-  if (!task.stretches) return server::OwnRun(std::move(report));
-  server::take_log(ran, report.result);
-  report.result.claim = model::StretchClaim{.checkpoints = std::move(ran.checkpoints)};
+  if (task.stretches) {
+    server::take_log(ran, report.result);
+    report.result.claim = model::StretchClaim{.checkpoints = std::move(ran.checkpoints)};
+  }
   return server::OwnRun(std::move(report), std::move(ran.file_bytes));
 }
 

@@ -21,11 +21,19 @@ constexpr std::size_t kMaxNamedSharers = 5;
 
 /// Returns the record of a node that was caught in this cycle, which may also have removed it.
 model::NodePtr find_offender(const scheduler::Changes& changes, const Transaction& transaction,
-                             const NodeId& id) {
+                             const scheduler::Offence& offence) {
   for (const model::NodePtr& removed : changes.removed_offenders) {
-    if (removed->id() == id) return removed;
+    if (removed->id() == offence.node && removed->registered_at == offence.registered_at) {
+      return removed;
+    }
   }
-  return transaction.scheduler.find_node(id);
+  return transaction.scheduler.find_node(offence.node);
+}
+
+std::string describe_offence(const scheduler::Offence& offence) {
+  if (offence.task == TaskId()) return "an administrator distrusts it";
+  return "a check contradicted its result for task " + offence.task.to_string() +
+         (offence.is_doubt ? ", which a difference in rules may explain" : "");
 }
 
 /// Says which other nodes the offence has put on probation.
@@ -51,20 +59,20 @@ std::string describe_sharers(const scheduler::Changes& changes, const model::Nod
 Result<> OffenceReporter::load(RecoveredState& stored) {
   for (const auto& node : stored.nodes) offenders_.add(*node);
   for (const auto& node : stored.removed_offenders) offenders_.add(*node);
+  for (const TaskId& task : stored.refuted) offenders_.add_refuted(task);
   return {};
 }
 
 void OffenceReporter::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   for (const scheduler::Offence& offence : changes.offences) {
-    model::NodePtr node = find_offender(changes, cycle.transaction, offence.node);
+    model::NodePtr node = find_offender(changes, cycle.transaction, offence);
     if (!node) continue;
     if (may_log(offence.node)) {
       spdlog::warn(
-          "node {} of owner {} was caught: a check contradicted its result for task {}{}. It is on "
-          "probation until {} of its results have been confirmed, or more if it is caught again; "
+          "node {} of owner {} was caught: {}. It is on probation until {} of its results have "
+          "been confirmed, or more if it is caught again; "
           "{}",
-          offence.node.value, node->registration.owner, offence.task.to_string(),
-          offence.is_doubt ? ", which a difference in rules may explain" : "",
+          offence.node.value, node->registration.owner, describe_offence(offence),
           node->probation_left(), describe_sharers(changes, *node, offence.shared_with));
     }
     Event::OfProbation event{.node = offence.node,

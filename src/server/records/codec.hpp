@@ -34,7 +34,7 @@
 namespace vcp::server {
 
 /// The newest version of records. Increment it when adding the first new field after a release.
-inline constexpr std::uint8_t kRecordVersion = 8;
+inline constexpr std::uint8_t kRecordVersion = 9;
 
 /// The version in which records are written, except for the tasks that use a newer field. Raise it
 /// to kRecordVersion when adding a field that `append_task` does not test for.

@@ -8,6 +8,17 @@
 
 namespace vcp::server {
 
+namespace {
+
+std::string former_node_key(std::string_view prefix, const model::Node& node) {
+  // Several nodes can have had the same name, one after the other.
+  std::string key = std::string(prefix) + owned_key(node.id().value, "");
+  append_u64(key, static_cast<std::uint64_t>(node.registered_at.time_since_epoch().count()));
+  return key;
+}
+
+}  // namespace
+
 std::string owned_key(std::string_view owner, std::string_view rest) {
   std::string key;
   append(key, owner, '\0', rest);
@@ -53,12 +64,8 @@ std::string restart_key(const model::SetId& set) {
   return std::string("restart/").append(set.view());
 }
 
-std::string offender_key(const model::Node& node) {
-  // Several nodes can have had the same name, one after the other.
-  std::string key = std::string(kOffenderKeys) + owned_key(node.id().value, "");
-  append_u64(key, static_cast<std::uint64_t>(node.registered_at.time_since_epoch().count()));
-  return key;
-}
+std::string offender_key(const model::Node& node) { return former_node_key(kOffenderKeys, node); }
+std::string departed_key(const model::Node& node) { return former_node_key(kDepartedKeys, node); }
 
 std::string proof_key(const Digest& proof, std::string_view owned) {
   std::string key(proof.view());

@@ -45,6 +45,15 @@ inline constexpr std::string_view kOffenderKeys = "offender/";
 inline constexpr std::string_view kOffenderKeysEnd = "offender0";
 [[nodiscard]] std::string offender_key(const model::Node& node);
 
+/// The keys in Table::meta of all nodes that were removed, in the same form.
+inline constexpr std::string_view kDepartedKeys = "departed/";
+[[nodiscard]] std::string departed_key(const model::Node& node);
+
+/// The keys in Table::meta of the tasks whose results are wrong, with no node to blame. Each is
+/// followed by the task's id, which is also its value.
+inline constexpr std::string_view kRefutedKeys = "refuted/";
+inline constexpr std::string_view kRefutedKeysEnd = "refuted0";
+
 /// Returns the key in Table::proofs for a task completed by `proof`. `owned` is its `owned_key`.
 [[nodiscard]] std::string proof_key(const Digest& proof, std::string_view owned);
 

@@ -147,6 +147,7 @@ void describe(Visitor& visit, Is<model::Task> auto& r) {
   visit(r.time_need, {.since = 6});
   visit(r.stretches, {.since = 6});
   visit(skipped_draw, {.since = 7});
+  visit(r.later_check, {.since = 9});
 }
 
 template <class Visitor>

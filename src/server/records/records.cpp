@@ -43,7 +43,7 @@ bool is_consistent(const model::Set& set) {
 }
 
 bool needs_newest_version(const model::Task& task) {
-  if (task.stretches || task.checks.has_skipped_draw()) return true;
+  if (task.stretches || task.checks.has_skipped_draw() || task.later_check) return true;
   return task.spec && (task.spec->running_clock || !task.spec->success_codes.is_default() ||
                        !task.spec->lineage->borrowed.empty() || task.spec->lineage->all_completed ||
                        !task.spec->repetition.is_default());

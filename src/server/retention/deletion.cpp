@@ -132,7 +132,7 @@ EndedTask::EndedTask(const model::Task& task)
       owner(task.spec->owner),
       ended_at(task.updated_at),
       tags(tag_keys(task)),
-      equality{equality_key(*task.spec), own_run_key(task)} {
+      equality{equality_key(*task.spec), own_run_key(task), lone_seeded_key(*task.spec)} {
   if (task.spec->set) place = *task.spec->set;
   may_have_retry = is_retry_noted(task);
   counted_bytes = checkpoint_list_bytes(task) + (task.history ? task.history->counted_bytes : 0);

@@ -37,7 +37,7 @@ struct EndedTask {
   std::string owner;
   Time ended_at;
   std::vector<std::string> tags;        ///< keys in Table::by_tag
-  std::array<std::string, 2> equality;  ///< keys in Table::equal; empty if not applicable
+  std::array<std::string, 3> equality;  ///< keys in Table::equal; empty if not applicable
   std::optional<model::SetPosition> place;
   bool may_have_retry = false;      ///< see note_retry
   std::optional<TaskId> original;   ///< the task whose result this one reused

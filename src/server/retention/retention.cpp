@@ -28,20 +28,6 @@ bool is_deletion_blocked(const Transaction& transaction, const ExpiryQueue::Entr
   return set && !set->has_ended();
 }
 
-/// Returns when the oldest stored task was made, or `now` if there is none.
-Result<Time> oldest_task_time(const store::Backend& backend, Time now) {
-  Time oldest = now;
-  const auto note_first = [&oldest](std::string_view id, std::string_view) {
-    oldest = std::min(oldest, made_at(id));
-    return false;
-  };
-  // In this order, a task that ends meanwhile is not missed.
-  for (const Table table : {Table::active, Table::finished}) {
-    VCP_TRY(backend.scan(table, "", "", store::Order::ascending, note_first));
-  }
-  return oldest;
-}
-
 /// Runs one step of a deletion, and queues itself again until the deletion is done. After an error,
 /// the next hourly sweep restarts the deletion.
 template <class Deletion>
@@ -66,12 +52,10 @@ struct ContinueDeletion {
 
 Result<> forget_offenders(const store::Backend& backend, store::Batch& batch, Offenders& offenders,
                           Time now) {
-  // This covers tasks that are not durable yet, and a clock that was set back.
-  constexpr Duration kMargin = std::chrono::days(1);
   std::vector<model::Node> gone;
   VCP_TRY(read_table(backend, Table::meta, decode_node, gone, kOffenderKeys, kOffenderKeysEnd));
   if (gone.empty()) return {};
-  VCP_TRY_ASSIGN(const Time oldest, oldest_task_time(backend, now));
+  VCP_TRY_ASSIGN(const Time oldest, time_before_all_tasks(backend, now));
   const auto unserved = [](const model::Node& node) {
     return node.is_on_probation() ? node.offences() : 0;
   };
@@ -90,7 +74,7 @@ Result<> forget_offenders(const store::Backend& backend, store::Batch& batch, Of
   for (const model::Node& node : gone) {
     const Worst& worst = by_token.at(node.registration.credential());
     if (&node == worst.unserved || &node == worst.served || !node.registration.ephemeral) continue;
-    if (std::max(node.last_seen, node.caught_at) + kMargin >= oldest) continue;
+    if (std::max(node.last_seen, node.caught_at) >= oldest) continue;
     batch.erase(Table::meta, offender_key(node));
     offenders.forget(node);
   }

@@ -126,6 +126,7 @@ struct Pools {
   Pool quick;
   Pool slow;    ///< for jobs that take seconds, so that short jobs do not wait behind them
   Pool reruns;  ///< for reruns, which may take as long as the task's time limit
+  Pool checks;  ///< for the reruns that no task has asked for; see RerunQueue
   Pool backup;  ///< one thread, which lowers its priority
   Pool bucket;  ///< for jobs that wait for a bucket; has no threads without one
   bool has_bucket = false;
@@ -134,7 +135,9 @@ struct Pools {
   /// Returns the pool for short jobs that store content, or read content that may not be at hand.
   [[nodiscard]] Pool& for_content() { return has_bucket ? bucket : quick; }
 
-  [[nodiscard]] std::array<Pool*, 5> all() { return {&quick, &slow, &reruns, &backup, &bucket}; }
+  [[nodiscard]] std::array<Pool*, 6> all() {
+    return {&quick, &slow, &reruns, &checks, &backup, &bucket};
+  }
 };
 
 }  // namespace vcp::server

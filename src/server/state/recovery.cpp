@@ -42,6 +42,13 @@ Result<> read_last_ended(const store::Backend& backend, RecoveredState& stored) 
                       });
 }
 
+Result<TaskId> decode_task_id(std::string_view bytes) {
+  TaskId id;
+  if (bytes.size() != id.bytes.size()) return fail(Code::corrupt, "a stored id is damaged");
+  std::ranges::copy(bytes, id.bytes.begin());
+  return id;
+}
+
 Result<Module> decode_module_for_catalog(std::string_view bytes) {
   VCP_TRY_ASSIGN(Module module, decode_module(bytes));
   return in_memory(std::move(module));
@@ -72,6 +79,8 @@ Result<RecoveredState> recover_state(const store::Backend& backend) {
   VCP_TRY(read_table(backend, Table::nodes, decode_node, stored.nodes));
   VCP_TRY(read_table(backend, Table::meta, decode_node, stored.removed_offenders, kOffenderKeys,
                      kOffenderKeysEnd));
+  VCP_TRY(read_table(backend, Table::meta, decode_task_id, stored.refuted, kRefutedKeys,
+                     kRefutedKeysEnd));
   VCP_TRY(read_table(backend, Table::sets, decode_set, stored.sets));
   VCP_TRY(read_table(backend, Table::active, decode_task, stored.active));
   VCP_TRY(read_table(backend, Table::tokens, decode_token, stored.tokens));
@@ -94,6 +103,21 @@ Result<> restore_scheduler(scheduler::Scheduler& scheduler, const RecoveredState
   if (stored.last_epoch) scheduler.restore_epoch(*stored.last_epoch);
   if (stored.last_ended) scheduler.restore_last_id(*stored.last_ended);
   return restore_failures(scheduler, stored, tasks);
+}
+
+Result<Time> time_before_all_tasks(const store::Backend& backend, Time now) {
+  // This covers tasks that are not durable yet, and a clock that was set back.
+  constexpr Duration kMargin = std::chrono::days(1);
+  Time oldest = now;
+  const auto note_first = [&oldest](std::string_view id, std::string_view) {
+    oldest = std::min(oldest, made_at(id));
+    return false;
+  };
+  // In this order, a task that ends meanwhile is not missed.
+  for (const Table table : {Table::active, Table::finished}) {
+    VCP_TRY(backend.scan(table, "", "", store::Order::ascending, note_first));
+  }
+  return oldest - kMargin;
 }
 
 Module in_memory(Module module) {

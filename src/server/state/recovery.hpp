@@ -17,6 +17,7 @@ namespace vcp::server {
 struct RecoveredState {
   std::vector<std::shared_ptr<model::Node>> nodes;
   std::vector<std::shared_ptr<model::Node>> removed_offenders;
+  std::vector<TaskId> refuted;  ///< see kRefutedKeys
   std::vector<std::shared_ptr<model::Set>> sets;
   std::vector<std::shared_ptr<model::Task>> active;
   std::vector<Token> tokens;
@@ -35,6 +36,9 @@ struct RecoveredState {
 /// Passes the stored nodes, sets and active tasks to a new scheduler. `tasks` must be loaded.
 [[nodiscard]] Result<> restore_scheduler(scheduler::Scheduler& scheduler,
                                          const RecoveredState& stored, const TaskStore& tasks);
+
+/// Returns a time that lies safely before the submission of every stored task.
+[[nodiscard]] Result<Time> time_before_all_tasks(const store::Backend& backend, Time now);
 
 /// Returns the module as the catalog holds it. A long description, which export names can cause, is
 /// dropped and remains only in the store.

@@ -8,6 +8,7 @@
 #include <stop_token>
 #include <vector>
 
+#include "evidence.hpp"
 #include "nodes/node_protocol.hpp"
 #include "proofs/proof_check.hpp"
 #include "vcp/base/logging.hpp"
@@ -40,12 +41,17 @@ unsigned max_timed_out_reruns(const Task& task) {
 struct ApplyVerdict {
   TaskId id;
   Verdict verdict = {};
-  std::optional<Contents::Pin> pin = {};  ///< keeps the assembled output, or a state
+  std::optional<Contents::Pin> pin = {};         ///< keeps the assembled output, or a state
+  std::vector<scheduler::Finding> refuted = {};  ///< earlier results that the runs contradict
 
   void run(Transaction& transaction) {
     if (pin) transaction.pins.push_back(std::move(*pin));
     transaction.scheduler.verified(transaction.now, id, verdict);
     const model::TaskPtr task = transaction.scheduler.find_task(id);
+    // The run of a last stretch refutes nothing if it began at a state that nodes had made.
+    if (task && (!task->stretches || task->checks.is_confirmed_by_rerun())) {
+      for (const scheduler::Finding& finding : refuted) record_finding(transaction, finding);
+    }
     if (!task || !task->assembled || task->assembled != verdict.assembled) return;
     const model::Payload& output = task->assembled->output;
     if (output.content) transaction.refer(task->spec->owner, *output.content, output.size);
@@ -58,17 +64,6 @@ struct Reruns {
   std::stop_token stop;
   std::atomic<std::uint64_t>& refereed_gas;
 };
-
-Result<Contents::Pin> store_own_state(Contents& contents, const ByteSource& state) {
-  VCP_TRY_ASSIGN(auto writer, contents.create());
-  std::string part(std::size_t{1} << 20, '\0');
-  while (writer.size() < state.size) {
-    VCP_TRY_ASSIGN(const std::size_t count, state.read(writer.size(), part));
-    if (count == 0) return fail(Code::internal, "a state is shorter than expected");
-    VCP_TRY(writer.append(std::string_view(part).substr(0, count)));
-  }
-  return contents.finish(std::move(writer));
-}
 
 /// Runs the intervals that are in question, and stores the state that they lead to. The quota does
 /// not apply, because that state takes the place of others.
@@ -221,8 +216,23 @@ Verdict undecided_verdict(const Task& task, const Error& failure) {
 std::chrono::seconds rerun_time_limit(const Task& task) {
   const std::chrono::seconds limit(task.stretches ? stretch_to_rerun(task).time_limit_sec
                                                   : task.spec->requirements.max_execution_time_sec);
-  if (scheduler::purpose_of_rerun(task) != scheduler::RerunPurpose::dispute) return limit;
+  const bool is_dispute = scheduler::purpose_of_rerun(task) == scheduler::RerunPurpose::dispute;
+  return is_dispute ? generous_time_limit(limit) : limit;
+}
+
+std::chrono::seconds generous_time_limit(std::chrono::seconds limit) {
   return std::max(limit, std::min(limit * kDisputeTimeFactor + kDisputeExtraTime, kMaxDisputeTime));
+}
+
+Result<Contents::Pin> store_own_state(Contents& contents, const ByteSource& state) {
+  VCP_TRY_ASSIGN(auto writer, contents.create());
+  std::string part(std::size_t{1} << 20, '\0');
+  while (writer.size() < state.size) {
+    VCP_TRY_ASSIGN(const std::size_t count, state.read(writer.size(), part));
+    if (count == 0) return fail(Code::internal, "a state is shorter than expected");
+    VCP_TRY(writer.append(std::string_view(part).substr(0, count)));
+  }
+  return contents.finish(std::move(writer));
 }
 
 void TaskVerifier::post_all(const scheduler::Changes& changes) {
@@ -230,9 +240,15 @@ void TaskVerifier::post_all(const scheduler::Changes& changes) {
 }
 
 void TaskVerifier::post(Attempt attempt) {
-  Pools& pools = services_.pools;
-  Pool& pool = scheduler::ranks_to_run(*attempt.task).empty() ? pools.for_content() : pools.reruns;
-  pool.post([this, attempt = std::move(attempt)]() mutable { verify(std::move(attempt)); });
+  const model::TaskPtr task = attempt.task;
+  auto job = [this, attempt = std::move(attempt)]() mutable { verify(std::move(attempt)); };
+  if (scheduler::ranks_to_run(*task).empty()) {
+    services_.pools.for_content().post(std::move(job));
+  } else if (scheduler::is_being_settled(*task)) {
+    reruns_.post_settlement(task->spec->owner, std::move(job));
+  } else {
+    reruns_.post_verification(std::move(job));
+  }
 }
 
 void TaskVerifier::verify(Attempt attempt) {
@@ -254,6 +270,10 @@ void TaskVerifier::verify(Attempt attempt) {
     spdlog::warn("cannot rerun task {}; giving up: {}", task.id.to_string(), done.error().message);
     verified.verdict = undecided_verdict(task, done.error());
     verified.verdict.is_state_lost = is_state_lost;
+  }
+  const auto& runs = verified.verdict.runs;
+  if (!runs.empty() && runs.front().outcome != RunStatus::paused) {
+    verified.refuted = find_refuted_results(services_.views, task, {.ranks = runs});
   }
   queue_.send(std::move(verified));
 }

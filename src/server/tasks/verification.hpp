@@ -10,6 +10,7 @@
 
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
+#include "rerun_queue.hpp"
 #include "retry_timer.hpp"
 #include "vcp/base/byte_source.hpp"
 
@@ -21,7 +22,7 @@ struct OwnRun {
       : report(std::move(ended)), state(std::move(state_file)) {}
 
   scheduler::Report report;  ///< names no node, and its claim names no state file yet
-  ByteSource state;          ///< set if the outcome is `paused`
+  ByteSource state;          ///< the state of a paused run, or else the written files in a row
 };
 
 /// Reruns one rank of a task, or its `stretch_to_rerun`, in this process and on the calling thread.
@@ -33,13 +34,24 @@ using Rerun = std::function<Result<OwnRun>(const model::Task& task, std::uint32_
 /// so it gets longer than they do where only its run can keep a faulty node from failing the task.
 [[nodiscard]] std::chrono::seconds rerun_time_limit(const model::Task& task);
 
+/// Returns that longer time for a task with this limit.
+[[nodiscard]] std::chrono::seconds generous_time_limit(std::chrono::seconds limit);
+
+/// Stores the state or the files of the coordinator's own run.
+[[nodiscard]] Result<Contents::Pin> store_own_state(Contents& contents, const ByteSource& state);
+
 /// Does the verification work that the scheduler cannot do itself: rerunning a task's ranks,
 /// verifying its proof, and joining the outputs of a gang. The work runs on a pool, and its verdict
 /// is queued as a command.
 class TaskVerifier final : public Consumer {
  public:
-  TaskVerifier(Services& services, CommandQueue& queue, RetryTimer retry, Rerun rerun)
-      : services_(services), queue_(queue), retry_(retry), rerun_(std::move(rerun)) {}
+  TaskVerifier(Services& services, CommandQueue& queue, RerunQueue& reruns, RetryTimer retry,
+               Rerun rerun)
+      : services_(services),
+        queue_(queue),
+        reruns_(reruns),
+        retry_(retry),
+        rerun_(std::move(rerun)) {}
 
   void start(const scheduler::Changes& changes) override { post_all(changes); }
   void on_commit(scheduler::Changes& changes, CommitCycle& /*cycle*/) override {
@@ -63,6 +75,7 @@ class TaskVerifier final : public Consumer {
 
   Services& services_;
   CommandQueue& queue_;
+  RerunQueue& reruns_;
   const RetryTimer retry_;
   const Rerun rerun_;
   std::atomic<std::uint64_t> refereed_gas_ = 0;

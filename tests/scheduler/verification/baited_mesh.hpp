@@ -13,6 +13,7 @@
 
 #include "scheduler/event_loop.hpp"
 #include "vcp/model/repair.hpp"
+#include "vcp/scheduler/finding.hpp"
 
 /// Plays the strategy "a deliberate lie wins the partners new draws". All nodes answer a job
 /// honestly. Then some colluders, the decoys, get themselves caught, so that their right rows are
@@ -40,6 +41,7 @@ inline const Mode kModes[] = {
 enum class Remedy : std::uint8_t {
   rerun,  ///< An ordinary task, whose result replaces the row.
   repair,
+  check_and_repair,  ///< A repair, after later checks of all rows have caught the decoys.
 };
 
 struct Figures {
@@ -47,6 +49,7 @@ struct Figures {
   std::uint64_t lied_about = 0;
   std::uint64_t turned_wrong = 0;
   std::uint64_t not_replaced = 0;
+  std::uint64_t framed = 0;            ///< Right rows that a later check has called wrong.
   std::uint64_t coordinator_runs = 0;  ///< For the suspect rows.
 };
 
@@ -65,9 +68,14 @@ class Simulation final : EventLoop {
     const std::vector<Task> job = play(std::move(specs));
 
     phase_ = Phase::baiting;
-    spec.verification = {.mode = VerificationMode::recheck};
+    const bool checks_later = remedy == Remedy::check_and_repair;
+    if (checks_later) figures_.framed += check_later(job);
+    spec.verification = {.mode = checks_later ? VerificationMode::none : VerificationMode::recheck};
     for (std::size_t decoy = 0; decoy < kDecoys; ++decoy) {
-      while (!is_caught(decoy)) play(std::vector<TaskSpec>(kNodes, spec));
+      while (!is_caught(decoy)) {
+        const std::vector<Task> bait = play(std::vector<TaskSpec>(kNodes, spec));
+        if (checks_later) check_later(bait);
+      }
     }
 
     phase_ = Phase::lying;
@@ -75,7 +83,7 @@ class Simulation final : EventLoop {
     for (const Task& row : job) {
       if (!rests_on_decoy(row)) continue;
       again.push_back(*row.spec);
-      if (remedy == Remedy::repair) make_repair_of(row, again.back());
+      if (remedy != Remedy::rerun) make_repair_of(row, again.back());
     }
     for (const Task& task : play(std::move(again))) count(task, remedy);
   }
@@ -102,11 +110,25 @@ class Simulation final : EventLoop {
 
   bool is_caught(std::size_t peer) { return scheduler().find_node(name(peer))->contradicted() > 0; }
 
+  /// Returns how many of the rows are found wrong. No node runs anything for that.
+  std::uint64_t check_later(const std::vector<Task>& rows) {
+    const OwnResult own{.ranks = {{.result = std::make_shared<const TaskResult>(result(false))}}};
+    std::uint64_t wrong = 0;
+    for (const Task& row : rows) {
+      const Finding finding = judge_completed(row, own);
+      if (finding.outcome == CheckOutcome::wrong) ++wrong;
+      for (const Culprit& each : finding.culprits) {
+        scheduler().convict(now(), {.node = each.lease.node, .task = row.id});
+      }
+    }
+    return wrong;
+  }
+
   void count(const Task& task, Remedy remedy) {
     ++figures_.suspect;
     if (lied_about_.contains(task.id)) ++figures_.lied_about;
     const bool is_completed = task.status == TaskStatus::completed;
-    if (!(remedy == Remedy::repair ? replaces_result(task) : is_completed)) {
+    if (!(remedy != Remedy::rerun ? replaces_result(task) : is_completed)) {
       ++figures_.not_replaced;
     } else if (!is_completed || !task.result()->matches(result(false))) {
       ++figures_.turned_wrong;

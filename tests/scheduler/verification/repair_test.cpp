@@ -340,6 +340,9 @@ TEST(DeliberateLie, TurnsRightRowsWrongInARerunButNotInARepair) {
     EXPECT_GT(repaired.lied_about, 0U) << mode.name;
     EXPECT_EQ(repaired.turned_wrong, 0U) << mode.name;
     EXPECT_LE(repaired.not_replaced, repaired.suspect / 10) << mode.name;
+    const baited_mesh::Figures checked = simulate(mode, Remedy::check_and_repair, 500, 1);
+    EXPECT_GT(checked.lied_about, 0U) << mode.name;
+    EXPECT_EQ(checked.turned_wrong + checked.framed, 0U) << mode.name;
   }
 }
 

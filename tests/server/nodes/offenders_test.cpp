@@ -166,8 +166,8 @@ TEST(DepartedOffenders, AreForgottenWithTheirTasksExceptTheWorstOfTheToken) {
   expiry.erase(store::Table::finished, oldest.view());
   ASSERT_TRUE(backend.commit(expiry));
   EXPECT_EQ(count_after_sweep(), 4);
-  EXPECT_TRUE(offenders.any_of([](const NodeId& id) { return id.value == "served most"; }));
-  EXPECT_FALSE(offenders.any_of([](const NodeId& id) { return id.value == "early"; }));
+  EXPECT_TRUE(offenders.may_doubt([](const NodeId& id) { return id.value == "served most"; }));
+  EXPECT_FALSE(offenders.may_doubt([](const NodeId& id) { return id.value == "early"; }));
 }
 
 }  // namespace

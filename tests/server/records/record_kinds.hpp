@@ -5,6 +5,7 @@
 
 #include <string_view>
 
+#include "checks/check.hpp"
 #include "random_records.hpp"
 #include "records/training/kept_round.hpp"
 #include "records/webhooks.hpp"
@@ -118,11 +119,17 @@ struct TaggedSetRecords {
   static auto make(RandomRecords& records) { return records.make<TaggedSet>(); }
   static auto decode(std::string_view bytes) { return decode_tagged_set(bytes); }
 };
+struct CheckRecords {
+  static constexpr const char* kName = "check";
+  static auto make(RandomRecords& records) { return records.make<Check>(); }
+  static auto decode(std::string_view bytes) { return decode_check(bytes); }
+};
 
 using RecordKinds =
     testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits, Answers,
                    ContentRecords, Counts, EventLists, FlJobRecords, FlUpdateRecords,
                    FlRoundRecords, FlSiteRecords, FlEvaluationRecords, WebhookRecords,
-                   DeliveryRecords, SecureMessageRecords, FlKeptRoundRecords, TaggedSetRecords>;
+                   DeliveryRecords, SecureMessageRecords, FlKeptRoundRecords, TaggedSetRecords,
+                   CheckRecords>;
 
 }  // namespace vcp::server

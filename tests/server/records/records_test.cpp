@@ -30,7 +30,8 @@ bool equal(const model::Node& a, const model::Node& b) {
 bool equal(const model::Task& a, const model::Task& b) {
   const auto durable = [](const model::Task& t) {
     return std::tie(t.id, *t.spec, t.status, t.created_at, t.updated_at, t.not_before, t.started,
-                    t.leases, t.node_results, t.failures, t.checks, t.reason, t.detail, t.drops);
+                    t.leases, t.node_results, t.failures, t.checks, t.reason, t.detail, t.drops,
+                    t.later_check);
   };
   const bool same_result =
       a.assembled && b.assembled ? *a.assembled == *b.assembled : a.assembled == b.assembled;
@@ -50,6 +51,7 @@ bool equal(const EndedCounts& a, const EndedCounts& b) {
   return a.completed == b.completed && a.failed == b.failed && a.cancelled == b.cancelled &&
          a.forgotten == b.forgotten;
 }
+bool equal(const Check& a, const Check& b) { return encode(a) == encode(b); }
 bool equal(const FlJob& a, const FlJob& b) { return encode(a) == encode(b); }
 bool equal(const FlSite& a, const FlSite& b) { return encode(a) == encode(b); }
 bool equal(const FlEvaluation& a, const FlEvaluation& b) { return encode(a) == encode(b); }

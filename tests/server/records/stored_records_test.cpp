@@ -86,6 +86,8 @@ template <>
 constexpr int kFirstVersion<SecureMessageRecords> = 5;
 template <>
 constexpr int kFirstVersion<TaggedSetRecords> = 6;
+template <>
+constexpr int kFirstVersion<CheckRecords> = 9;
 
 template <class Kind>
 class OldRecords : public testing::Test {};
@@ -107,7 +109,7 @@ TYPED_TEST(OldRecords, AreReadByThisVersion) {
 TYPED_TEST(OldRecords, KeepTheirBytesUnlessTheyUseANewerField) {
   const Samples samples = samples_of(kUsualRecordVersion);
   const auto [first, last] = samples.equal_range(TypeParam::kName);
-  ASSERT_NE(first, last);
+  ASSERT_EQ(first != last, kFirstVersion<TypeParam> <= kUsualRecordVersion);
   for (auto sample = first; sample != last; ++sample) {
     const auto record = TypeParam::decode(sample->second).value();
     // A task with checkpoints may use newer fields at any depth, so it always gets the new version.

@@ -289,6 +289,16 @@ RerunPurpose purpose_of_rerun(const Task& task) {
   return task.spec->repair() != nullptr ? RerunPurpose::dispute : RerunPurpose::check;
 }
 
+bool is_being_settled(const Task& task) {
+  if (!task.checks.is_referee_called() || task.verification().referee) return false;
+  if (task.stretches) return true;  // Probation calls no referee for a stretch.
+  // If a quorum agrees, the referee was called because of probation.
+  const std::uint32_t replicas = replication_of(task).replicas;
+  return std::ranges::any_of(contested_ranks(task), [&](std::uint32_t rank) {
+    return plurality(task, rank).votes < replicas;
+  });
+}
+
 bool all_ranks_have_results(const Task& task) {
   const Replication policy = replication_of(task);
   const bool voted = policy.votes() && !policy.has_referee();

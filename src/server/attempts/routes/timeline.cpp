@@ -116,6 +116,10 @@ void describe(Visitor& visit, const TimelineResponse& r) {
          .help = "Why the coordinator ran the task too. Absent until the task has ended.",
          .names = kCoordinatorRuns,
          .empty = Empty::left_out});
+  visit(task.later_check, {.name = "later_check",
+                           .help = "The coordinator's latest run since the task completed.",
+                           .empty = Empty::left_out,
+                           .schema = "LaterCheck"});
   visit(r.attempts, {.name = "attempts",
                      .help = "In the order in which they began. Audits are left out until the "
                              "task has ended.",
@@ -163,6 +167,7 @@ void add_timeline_endpoints(Endpoints& endpoints) {
   model::Task task;
   task.spec = std::make_shared<const model::TaskSpec>();
   endpoints.define("TaskTimeline", response_schema("", TimelineResponse{.task = task}));
+  endpoints.define("LaterCheck", response_schema("", model::LaterCheck{}));
   endpoints.define("TimelineAttempt", response_schema("", TimelineAttemptResponse{}));
 }
 

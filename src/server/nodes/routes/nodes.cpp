@@ -2,6 +2,7 @@
 #include "nodes.hpp"
 
 #include "content/routes/content.hpp"
+#include "nodes/conviction.hpp"
 #include "nodes/node_protocol.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
@@ -153,6 +154,13 @@ Async<Handled> undrain_node(State& api, Request& request) {
   return set_draining(api, request, false);
 }
 
+Async<Handled> distrust_node(State& api, Request& request) {
+  const server::DistrustNode command{node_in_path(request)};
+  VCP_CO_TRY_ASSIGN(const auto outcome, co_await api.coordinator.send(command));
+  log_change(request, "node " + command.node.value + " is distrusted");
+  co_return json_response(protocol::to_json(outcome, Empty::written));
+}
+
 Async<Handled> put_heartbeat(State& api, Request& request) {
   const NodeId id = node_in_path(request);
   VCP_CO_TRY(check_acts_for(request.principal, id.value));
@@ -233,6 +241,16 @@ void add_node_endpoints(Endpoints& endpoints) {
                  .body = Body::ignored(),
                  .success = {.schema = "Node"},
                  .handler = undrain_node});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/nodes/{id}/distrust",
+                 .roles = kAdmin,
+                 .summary = "Treat a node as caught, so that its results become suspect",
+                 .detail = "This cannot be undone. If no node has the name now, it applies to the "
+                           "last one that had it.",
+                 .parameters = {kNodeId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "DistrustedNode"},
+                 .handler = distrust_node});
   endpoints.add(
       {.method = Method::put,
        .path = "/api/v1/nodes/{id}/heartbeat",
@@ -253,6 +271,7 @@ void add_node_endpoints(Endpoints& endpoints) {
   endpoints.define("SafetyPolicy", request_schema(kSafetyPolicy, protocol::SafetyPolicy{}));
   endpoints.define("Node", node_schema());
   endpoints.define("NodeList", list_schema("Node", "Sorted by id, unless `sort` says otherwise."));
+  endpoints.define("DistrustedNode", response_schema("", server::DistrustedNode{}));
   endpoints.define("Departure", response_schema("", protocol::Departure{}));
   endpoints.define("NodeType", Schema::choice(names_of(model::NodeType{})));
   endpoints.define("NodeStatus", Schema::choice(names_of(model::NodeStatus{})));

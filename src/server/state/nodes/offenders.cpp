@@ -18,6 +18,12 @@ void Offenders::add(const model::Node& node) {
   ++version_;
 }
 
+void Offenders::add_refuted(const TaskId& task) {
+  const MutexLock lock(mutex_);
+  refuted_.insert(task);
+  ++version_;
+}
+
 void Offenders::forget(const model::Node& node) {
   const MutexLock lock(mutex_);
   const auto named = caught_.find(node.id());
@@ -26,13 +32,16 @@ void Offenders::forget(const model::Node& node) {
   if (named->second.empty()) caught_.erase(named);
 }
 
-bool Offenders::any_of(const std::function<bool(const NodeId&)>& matches) const {
+bool Offenders::may_doubt(const std::function<bool(const NodeId&)>& may_have_run) const {
   const SharedLock lock(mutex_);
-  return std::ranges::any_of(caught_, [&](const auto& entry) { return matches(entry.first); });
+  return !refuted_.empty() ||
+         std::ranges::any_of(caught_, [&](const auto& entry) { return may_have_run(entry.first); });
 }
 
 bool Offenders::is_suspect(const model::Task& task) const {
   if (empty() || task.checks.is_confirmed_by_rerun() || task.evidence() != nullptr) return false;
+  if (task.was_found(model::CheckOutcome::right)) return false;
+  if (task.was_found(model::CheckOutcome::wrong)) return true;
   if (task.status != model::TaskStatus::completed && task.status != model::TaskStatus::failed) {
     return false;
   }
@@ -42,6 +51,7 @@ bool Offenders::is_suspect(const model::Task& task) const {
   if (task.stretches && rests_on_caught_node(task, task.stretches->verified)) return true;
 
   const SharedLock lock(mutex_);
+  if (refuted_.contains(task.reused ? task.reused->task : task.id)) return true;
   const auto is_accepted = [](const model::NodeResult& answer) {
     return answer.judgement == model::Judgement::accepted;
   };

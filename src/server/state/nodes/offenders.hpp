@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "vcp/base/system/mutex.hpp"
 #include "vcp/model/node.hpp"
@@ -19,21 +20,24 @@ class Offenders {
   /// Records the latest offence of a node. Ignores a node that was never caught.
   void add(const model::Node& node);
 
+  /// Records a wrong result for which no node can be blamed. Tasks that reused it are suspect too.
+  void add_refuted(const TaskId& task);
+
   /// Forgets a node on whose answers no task rests any more.
   void forget(const model::Node& node);
 
-  /// Returns whether no node was ever caught. This never becomes true again, even after a restart,
-  /// because retention keeps the worst offender of each token.
+  /// Returns whether no node was ever caught, and no result refuted. This never becomes true again,
+  /// even after a restart, because retention keeps the worst offender of each token.
   [[nodiscard]] bool empty() const { return version_ == 0; }
 
   /// Returns a number that grows whenever more results may have become suspect.
   [[nodiscard]] std::uint64_t version() const { return version_; }
 
-  /// Returns whether `matches` is true for the name of any offender.
-  [[nodiscard]] bool any_of(const std::function<bool(const NodeId&)>& matches) const;
+  /// Returns whether some tasks may be suspect, of which only `may_have_run` is known.
+  [[nodiscard]] bool may_doubt(const std::function<bool(const NodeId&)>& may_have_run) const;
 
   /// Returns whether the task has ended with a result that it would not have had without the
-  /// answers of nodes that were caught later. A task that is suspect stays so.
+  /// answers of nodes that were caught later. It stays suspect unless a later check confirms it.
   [[nodiscard]] bool is_suspect(const model::Task& task) const;
 
   /// Returns whether the verified part of a task with checkpoints needs the word of a node that was
@@ -51,6 +55,7 @@ class Offenders {
   /// For each name, maps the time at which a node registered to its `caught_at`. Several nodes can
   /// have had the same name, one after the other.
   std::unordered_map<NodeId, std::map<Time, Time>> caught_ VCP_GUARDED_BY(mutex_);
+  std::unordered_set<TaskId> refuted_ VCP_GUARDED_BY(mutex_);
   std::atomic<std::uint64_t> version_ = 0;  // Spares an honest mesh the lock.
 };
 

@@ -23,7 +23,7 @@ struct Stage {
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const Stage& r) {
+void describe(Visitor& visit, Is<Stage> auto& r) {
   visit(r.id, {.name = "id"});
   visit(r.is_set, {.name = "is_set"});
 }

@@ -2,6 +2,7 @@
 #include "reuse.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "records/record_members.hpp"
 #include "vcp/base/big_endian.hpp"
@@ -83,6 +84,9 @@ std::string frozen_record(const TaskSpec& spec, VerificationMode mode) {
 /// Results in the mode `proof` are never reused, so its keys can index the coordinator's own runs.
 constexpr VerificationMode kOwnRuns = VerificationMode::proof;
 
+constexpr std::array kReusedModes{VerificationMode::none, VerificationMode::quorum,
+                                  VerificationMode::recheck, VerificationMode::automatic};
+
 std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
   if (!can_be_shared(spec)) return {};
   std::string bytes = frozen_record(spec, mode);
@@ -93,6 +97,11 @@ std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
   };
   for_each_leaf(append, spec.run_inputs());
   return owned_key(spec.owner, sha256(bytes).view());
+}
+
+std::string key_of_lone_tasks(const TaskSpec& spec) {
+  const std::string key = key_in_mode(spec, VerificationMode::none);
+  return key.empty() ? key : key + "lone";
 }
 
 /// Returns the task that the reuse index has under `key`, or null.
@@ -216,6 +225,23 @@ std::string own_run_key(const model::Task& task) {
   return ran ? key_in_mode(*task.spec, kOwnRuns) : std::string();
 }
 
+std::string lone_seeded_key(const TaskSpec& spec) {
+  return spec.seed && !spec.set && !spec.reuse ? key_of_lone_tasks(spec) : std::string();
+}
+
+Result<std::vector<model::TaskPtr>> find_same_runs(const store::Backend& backend,
+                                                   const TaskStore& tasks, const TaskSpec& spec) {
+  std::vector<model::TaskPtr> found;
+  if (!spec.randomness() || !can_be_shared(spec)) return found;
+  std::vector<std::string> keys{key_of_lone_tasks(spec)};
+  for (const auto mode : kReusedModes) keys.push_back(key_in_mode(spec, mode));
+  for (const std::string& key : keys) {
+    VCP_TRY_ASSIGN(auto task, task_at(backend, tasks, key));
+    if (task && seed_of(*task) == spec.randomness()) found.push_back(std::move(task));
+  }
+  return found;
+}
+
 std::vector<const model::Payload*> payloads_of(const model::Task& task) {
   std::vector<const model::Payload*> all;
   for (const model::NodeResult& node_result : task.node_results) {
@@ -228,8 +254,7 @@ std::vector<const model::Payload*> payloads_of(const model::Task& task) {
 void add_refuted(const store::Backend& backend, const TaskStore& tasks, const model::Task& checked,
                  std::vector<std::string>& keys) {
   if (!can_be_shared(*checked.spec)) return;
-  for (const auto mode : {VerificationMode::none, VerificationMode::quorum,
-                          VerificationMode::recheck, VerificationMode::automatic}) {
+  for (const auto mode : kReusedModes) {
     std::string key = key_in_mode(*checked.spec, mode);
     const auto task = task_at(backend, tasks, key);
     // If there is no task, a pending deletion may have just reassigned the entry to another one.

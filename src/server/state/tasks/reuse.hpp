@@ -21,6 +21,16 @@ namespace vcp::server {
 /// other results. Returns an empty string for any other task.
 [[nodiscard]] std::string own_run_key(const model::Task& task);
 
+/// Returns the key in Table::equal for a task with a seed that is in no set and does not ask for
+/// reuse, and an empty string for any other. Such entries serve only `find_same_runs`.
+[[nodiscard]] std::string lone_seeded_key(const model::TaskSpec& spec);
+
+/// Returns completed tasks of the same owner with the same inputs and the same seed. The index has
+/// only the latest one of each verification mode.
+[[nodiscard]] Result<std::vector<model::TaskPtr>> find_same_runs(const store::Backend& backend,
+                                                                 const TaskStore& tasks,
+                                                                 const model::TaskSpec& spec);
+
 /// Returns the payloads of a task's results that are in the content store.
 [[nodiscard]] std::vector<const model::Payload*> payloads_of(const model::Task& task);
 

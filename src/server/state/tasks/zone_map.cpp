@@ -55,7 +55,7 @@ bool TaskSummary::may_match(const TaskFilter& filter) const {
          (!filter.name_contains || has_named_) && (!filter.first_of_sets || has_first_or_alone_) &&
          (!filter.module || may_have_key(filter.module->view())) &&
          (!filter.node || may_have_key(*filter.node)) &&
-         (filter.suspect == nullptr || filter.suspect->any_of(may_have_node));
+         (filter.suspect == nullptr || filter.suspect->may_doubt(may_have_node));
 }
 
 void TaskSummary::Period::add(Period other) {

@@ -351,6 +351,12 @@ std::string explain(const Task& task, const scheduler::WaitStatus& wait_status,
                     const std::vector<NodePtr>& nodes) {
   std::string text = reason(task, wait_status, nodes);
   if (is_final(task.status)) return text;
+  if (wait_status.answers_differ) text.insert(0, "its answers differ, and ");
+  if (wait_status.is_answer_held) {
+    text +=
+        "; its answer is not accepted alone, because its node disagrees with another one about "
+        "another task";
+  }
   if (wait_status.capped_priority && task.status == model::TaskStatus::pending) {
     text += fmt::format("; its priority counts as {}, which is its owner's limit",
                         *wait_status.capped_priority);

@@ -20,7 +20,7 @@ inline constexpr std::string_view kFormatKey = "format";
 /// latest commits in RocksDB's write-ahead logs.
 inline constexpr std::string_view kSecretKey = "log_secret";
 
-inline constexpr std::uint8_t kFormat = 13;
+inline constexpr std::uint8_t kFormat = 14;
 inline constexpr std::uint8_t kOldestFormat = 6;  ///< release 0.1.0
 
 /// Returns true if this key of Table::meta belongs to the store itself rather than to the mesh.

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "engine/command.hpp"
+#include "vcp/base/description.hpp"
+#include "vcp/scheduler/changes.hpp"
+
+/// Catches nodes for tasks that have ended, whether or not the nodes are still there.
+namespace vcp::server {
+
+/// Charges the node that held the lease, unless it has been caught since.
+[[nodiscard]] Result<> convict_holder(Transaction& transaction, const model::Lease& lease,
+                                      const scheduler::Offence& offence);
+
+struct DistrustedNode {
+  NodeId node = {};
+  Time registered_at = {};
+  bool has_left = false;
+  bool was_caught = false;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const DistrustedNode& r) {
+  visit(r.node, {.name = "node_id", .schema = "NodeId"});
+  visit(r.registered_at, {.name = "registered_at"});
+  visit(r.has_left, {.name = "has_left"});
+  visit(r.was_caught, {.name = "was_caught",
+                       .help = "Whether nothing changed, because it had been caught already."});
+}
+
+/// Treats the node that has a name, or else the last one that had it, as caught.
+struct DistrustNode {
+  NodeId node;
+
+  [[nodiscard]] Result<DistrustedNode> run(Transaction& transaction) const;
+};
+
+}  // namespace vcp::server
