@@ -182,13 +182,54 @@ struct TimelineAttempt {
     log_partial, "log_shortened_by", log_shortened_by); }
 };
 
+struct LaterCheck {
+  std::string at;
+  std::string outcome;
+  std::string detail;
+  void describe(auto visit) { visit("at", at, "outcome", outcome, "detail", detail); }
+};
+
 struct TaskTimeline {
   bool anonymous = false;
   std::uint64_t attempts_omitted = 0;
   std::string coordinator_run;
+  std::optional<LaterCheck> later_check;
   std::vector<TimelineAttempt> attempts;
   void describe(auto visit) { visit("anonymous", anonymous, "attempts_omitted", attempts_omitted,
-    "coordinator_run", coordinator_run, "attempts", attempts); }
+    "coordinator_run", coordinator_run, "later_check", later_check, "attempts", attempts); }
+};
+
+struct CheckFinding {
+  std::string task_id;
+  std::optional<std::uint64_t> index;
+  std::string outcome;
+  std::vector<std::string> nodes;
+  std::string detail;
+  void describe(auto visit) { visit("task_id", task_id, "index", index, "outcome", outcome, "nodes",
+    nodes, "detail", detail); }
+};
+
+struct CheckInfo {
+  std::string status;
+  std::string verdict;
+  std::string summary;
+  std::uint64_t known_wrong = 0;
+  std::uint64_t drawn = 0;
+  std::uint64_t right = 0;
+  std::uint64_t wrong = 0;
+  std::uint64_t not_compared = 0;
+  std::vector<CheckFinding> findings;
+  std::vector<StageId> sources;
+  bool is_yielding = false;
+  void describe(auto visit) { visit("status", status, "verdict", verdict, "summary", summary,
+    "known_wrong", known_wrong, "drawn", drawn, "right", right, "wrong", wrong, "not_compared",
+    not_compared, "findings", findings, "sources", sources, "is_yielding", is_yielding); }
+};
+
+struct DistrustedNode {
+  bool has_left = false;
+  bool was_caught = false;
+  void describe(auto visit) { visit("has_left", has_left, "was_caught", was_caught); }
 };
 
 struct ExplainedConstraint {

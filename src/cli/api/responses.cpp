@@ -103,6 +103,8 @@ template Result<TaskPage> parse_response(std::string_view);
 template Result<CancelledIds> parse_response(std::string_view);
 template Result<TaskExplanation> parse_response(std::string_view);
 template Result<TaskTimeline> parse_response(std::string_view);
+template Result<CheckInfo> parse_response(std::string_view);
+template Result<DistrustedNode> parse_response(std::string_view);
 template Result<TaskEvent> parse_response(std::string_view);
 template Result<BatchLine> parse_response(std::string_view);
 template Result<SetInfo> parse_response(std::string_view);

@@ -141,6 +141,7 @@ void add_top(const Group& root);
 void add_backup(const Group& root);
 void add_set_submit(const Group& sets);
 void add_sets_retry(const Group& sets);
+void add_check(const Group& sets_or_tasks, bool is_set);
 void add_sets_rm(const Group& sets);
 void add_tasks_retry(const Group& tasks);
 void add_tasks_link(const Group& tasks);

@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <iostream>
+#include <string>
 #include <vector>
 
+#include "api/release.hpp"
+#include "api/responses.hpp"
 #include "command.hpp"
+#include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/client/url.hpp"
 
 namespace vcp::cli {
 
@@ -12,6 +19,7 @@ struct NodeArguments : CommonArguments {
   std::string region;
   std::string sort;
   bool probation = false;
+  bool is_confirmed = false;
 };
 
 Result<Exit> list_nodes(Session& session, const NodeArguments& arguments) {
@@ -36,6 +44,36 @@ void declare_node_filters(CLI::App& verb, NodeArguments& arguments) {
       ->check(CLI::IsMember({"health", "load"}));
 }
 
+bool confirm_distrust(const std::string& node) {
+  std::cerr
+      << "All results that rest on the word of node " << plain_text(node)
+      << " become suspect, for every owner, and it goes on probation. This cannot be undone.\n"
+         "Distrust it? [y/N] ";
+  std::string answer;
+  if (!std::getline(std::cin, answer)) std::cerr << '\n';
+  return answer == "y" || answer == "Y" || answer == "yes";
+}
+
+Result<Exit> distrust_node(Session& session, const NodeArguments& arguments) {
+  VCP_TRY(require_release(session, kReleaseWithChecks, "this command needs", "changed"));
+  if (!arguments.is_confirmed && !confirm_distrust(arguments.id)) {
+    return fail(Code::conflict, "nothing was changed; answer y, or give --yes");
+  }
+  const std::string route = "/nodes/" + client::percent_encode(arguments.id) + "/distrust";
+  VCP_TRY_ASSIGN(const std::string response, session.post(route, "", ""));
+  if (arguments.json) return print(response + '\n');
+  VCP_TRY_ASSIGN(const auto node, parse_response<DistrustedNode>(response));
+  std::string text =
+      "Node " + plain_text(arguments.id) + (node.has_left ? ", which has left," : "");
+  text += node.was_caught ? " had been caught already." : " now counts as caught.";
+  text += " `vcp tasks list --suspect` lists the results to repair.\n";
+  if (!node.has_left) {
+    text += "It still gets work, and tasks without verification take its word; `vcp nodes drain " +
+            plain_text(arguments.id) + "` stops that.\n";
+  }
+  return print(text);
+}
+
 }  // namespace
 
 void add_nodes(const Group& root, const ConnectionSettings& settings) {
@@ -48,6 +86,12 @@ void add_nodes(const Group& root, const ConnectionSettings& settings) {
   nodes.add({"drain", "Stop giving a node new work", kId | kJson}, arguments, post_action("drain"));
   nodes.add({"undrain", "Give a drained node work again", kId | kJson}, arguments,
             post_action("undrain"));
+  // The name is not completed like an id, because a node that has left is no longer listed.
+  CLI::App* const verb = nodes.add(
+      {"distrust", "Treat a node as caught, so that its results become suspect", kJson, "garage"},
+      arguments, distrust_node);
+  verb->add_option("name", arguments->id, "the node's whole name; it may have left")->required();
+  verb->add_flag("--yes", arguments->is_confirmed, "do not ask first");
   nodes.add({"rm", "Remove a node; its tasks move to other nodes", kId}, arguments,
             remove_resource);
   nodes.add_list("List nodes", arguments, list_nodes, declare_node_filters);

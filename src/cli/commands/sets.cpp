@@ -96,7 +96,7 @@ Result<Exit> write_outputs(Session& session, const SetArguments& arguments) {
 
 void add_sets(const Group& root) {
   const Group sets = root.add_group(
-      "sets", "Submit, follow, retry, cancel and delete sets of tasks", {"SET", "the set"});
+      "sets", "Submit, follow, check, retry, cancel and delete sets of tasks", {"SET", "the set"});
   auto arguments = std::make_shared<SetArguments>();
   add_set_submit(sets);
   CLI::App* verb = sets.add({"show", "Show a set, and how its results were verified", kId | kJson},
@@ -105,6 +105,7 @@ void add_sets(const Group& root) {
                  "with --json, add the summary of the tasks, which the table always has");
   sets.add({"cancel", "Cancel all tasks of a set", kId | kJson}, arguments, post_action("cancel"));
   add_sets_retry(sets);
+  add_check(sets, /*is_set=*/true);
   verb =
       sets.add({"wait", "Wait until a set has ended", kId | kWaits}, arguments, wait_for_named_set);
   declare_repair(*verb, arguments->target.repair)

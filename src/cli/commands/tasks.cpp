@@ -277,6 +277,7 @@ void add_tasks(const Group& root) {
   declare_task_filters(*verb, *arguments);
 
   add_tasks_retry(tasks);
+  add_check(tasks, /*is_set=*/false);
   tasks.add({"explain", "Show what a task is waiting for", kId | kJson}, arguments, explain);
 
   verb = tasks.add({"wait", "Wait until a task has ended, and write its output",

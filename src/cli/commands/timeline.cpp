@@ -76,6 +76,15 @@ std::string log_excerpt(const TimelineAttempt& attempt) {
   return text;
 }
 
+std::string later_check_text(const LaterCheck& check) {
+  const std::string outcome =
+      check.outcome == "not_compared" ? "was not compared" : "is " + check.outcome;
+  const std::string detail = check.detail.empty() ? "" : ": " + check.detail;
+  return terminal::strip_controls("The coordinator checked it at " + check.at +
+                                  ", and the result " + outcome + detail) +
+         ".\n";
+}
+
 std::string timeline_text(const TaskTimeline& timeline, bool has_stretches) {
   if (timeline.anonymous) return "This training is anonymous, so its attempts are not shown.\n";
   std::string text =
@@ -89,6 +98,7 @@ std::string timeline_text(const TaskTimeline& timeline, bool has_stretches) {
     text += timeline.coordinator_run == "audit" ? "The coordinator ran it too, as an audit.\n"
                                                 : "The coordinator ran it too, as a check.\n";
   }
+  if (timeline.later_check) text += later_check_text(*timeline.later_check);
   for (const TimelineAttempt& attempt : timeline.attempts) text += log_excerpt(attempt);
   return text;
 }

@@ -63,18 +63,22 @@ void declare(CLI::App& app, RetryOptions& options) {
           "from now on, save the state whenever this much gas has been used");
 }
 
-void declare_choice(CLI::App& app, RetryOptions& options) {
-  const auto read_lists = [&options](const std::vector<std::string>& lists) {
+void declare_indexes(CLI::App& app, std::vector<std::uint32_t>& chosen) {
+  const auto read_lists = [&chosen](const std::vector<std::string>& lists) {
     std::set<std::uint32_t> indexes;
     for (const std::string& list : lists) read_indexes(list, indexes);
     // An empty choice must not be taken for all tasks.
     if (indexes.empty()) throw CLI::ValidationError("--index", "the list is empty");
-    options.indexes.assign(indexes.begin(), indexes.end());
+    chosen.assign(indexes.begin(), indexes.end());
   };
   app.add_option_function<std::vector<std::string>>(
          "--index", read_lists, "only the tasks with these indexes, such as 3,5-9")
       ->type_name("LIST")
       ->allow_extra_args(false);
+}
+
+void declare_choice(CLI::App& app, RetryOptions& options) {
+  declare_indexes(app, options.indexes);
   add_repeated(app, "--cause", options.causes,
                "only the tasks that ended for this reason, such as timeout; can be repeated")
       ->type_name("CAUSE")

@@ -26,6 +26,9 @@ struct RetryOptions {
 
 void declare(CLI::App& app, RetryOptions& options);
 
+/// Declares `--index`, which takes lists such as "3,5-9".
+void declare_indexes(CLI::App& app, std::vector<std::uint32_t>& chosen);
+
 /// Declares `--index` and `--cause`, which choose among the tasks of a set.
 void declare_choice(CLI::App& app, RetryOptions& options);
 

@@ -27,11 +27,12 @@ class Fault:
     def __init__(self) -> None:
         self.results = 0
         self.is_constant = False
+        self.every = WRONG_EVERY
         self.truth: dict[str, bytes] = {}
 
     def strikes(self) -> bool:
         self.results += 1
-        is_due = self.results > SOUND_RESULTS and self.results % WRONG_EVERY == 0
+        is_due = self.results > SOUND_RESULTS and self.results % self.every == 0
         return is_due or self.is_constant
 
     def spoil(self, path: str, body: bytes) -> bytes:
@@ -122,6 +123,23 @@ def test_a_sweep_with_random_numbers_gets_its_true_rows(
     assert desk.run("sets", "wait", sweep)[1] == ""
     assert [output_of(row) for row in rows_of(desk, sweep)] == [
         fault.truth.get(row["task_id"], output_of(row)) for row in before]
+
+
+@pytest.mark.parametrize("count", [1_000, pytest.param(5_000, marks=pytest.mark.costly)])
+def test_a_sample_and_one_repair_leave_no_wrong_row_in_an_unverified_sweep(
+    desk: Desk, fault: Fault, count: int
+) -> None:
+    fault.every, fault.results = 10, SOUND_RESULTS
+    desk.run("nodes", "drain", "a")
+    desk.run("nodes", "drain", "b")  # Otherwise the sample could miss the few wrong rows.
+    settings = f'argv = ["{{n}}"]\n[parameters]\nn = {list(range(count))}'
+    sweep = desk.sweep(modules.clock_and_random(), settings)
+    desk.run("sets", "wait", sweep)
+    truth = [fault.truth.get(row["task_id"], output_of(row)) for row in rows_of(desk, sweep)]
+    desk.run("nodes", "undrain", "a")
+    [repair] = advised(only_warning(desk.run("sets", "check", sweep, "--sample", 300, status=4)[1]))
+    desk.run(*repair)
+    assert [output_of(row) for row in rows_of(desk, sweep)] == truth
 
 
 def test_the_last_of_three_stages_repairs_them_all(desk: Desk, fault: Fault) -> None:
