@@ -32,6 +32,7 @@ from .parallel.pool_results import AsyncResult
 from .receipts import Receipt
 from .receipts.checks.check import ReceiptCheck
 from .sets import AsyncSets, SetInfo
+from .sets.check_report import CheckFinding, CheckReport
 from .storage import AsyncBlobs, BlobInfo
 from .tasks.answers import Answer, Event, NodeInfo, TaskInfo
 from .tasks.retries import RepairReport
@@ -49,6 +50,8 @@ __all__ = [
     "AsyncTask",
     "BlobInfo",
     "Blobs",
+    "CheckFinding",
+    "CheckReport",
     "Classification",
     "Embedding",
     "Entity",

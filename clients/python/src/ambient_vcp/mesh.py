@@ -36,6 +36,8 @@ from .net.transport import Api
 from .receipts import Keys, Receipt
 from .receipts.checks.basics import described
 from .sets import AsyncSets
+from .sets.check_report import CheckReport
+from .sets.checks import Checking
 from .sets.stages import find_successor, ids_to_follow, retry_stage
 from .storage import AsyncBlobs, before, delete_many, delete_one
 from .tasks.answers import Answer, Event, NodeInfo, TaskInfo
@@ -65,6 +67,22 @@ def _task_filters(
     if tags:
         query["tag"] = [f"{key}={value}" for key, value in tags.items()]
     return query
+
+
+def _id_of(task: Answer | Future | TaskInfo | str) -> str:
+    """Returns a task's id. For a future of a run in segments, it is that of the latest segment."""
+    if isinstance(task, concurrent.futures.Future):
+        task = vars(task)["_task"]  # It is a task of the blocking mesh.
+    if isinstance(task, Answer):
+        return task.task.id
+    if isinstance(task, (AsyncTask, TaskInfo)):
+        return task.id
+    if not isinstance(task, str):
+        raise TypeError(
+            f"expected an answer, a task or its id, not a {type(task).__name__}; a function's "
+            "submit returns its task, and mesh.sets.check takes the id of a set"
+        )
+    return task
 
 
 class AsyncMesh:
@@ -359,6 +377,22 @@ class AsyncMesh:
             else:
                 retried[task.id] = answer.json()["task_id"]
         return retried
+
+    async def check(
+        self,
+        /,
+        task: Answer | Future | TaskInfo | str,
+        *,
+        repair: bool = False,
+        timeout: float | None = None,
+    ) -> CheckReport:
+        """Has the coordinator run a completed task again, and waits for its report. It takes an
+        answer, a task or a task id. Warnings, `repair` and `timeout` are as for `sets.check`."""
+        return await Checking(self._api, _id_of(task), is_set=False).run({}, repair, timeout)
+
+    async def cancel_check(self, /, task: Answer | Future | TaskInfo | str) -> CheckReport:
+        """Cancels the check of a task, and returns its report."""
+        return await Checking(self._api, _id_of(task), is_set=False).cancel()
 
     def _answer(self, task: TaskInfo) -> Answer:
         return Answer.read(task, self.receipt_of, self.file_of)

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import re
+from typing import Any
 
 import httpx
 
@@ -19,10 +20,12 @@ async def require_release(api: Api, release: str, start: str, end: str = "") -> 
         raise MeshError(f"{start} a coordinator of release {release} or later{end}")
 
 
-async def get_since(api: Api, release: str, feature: str, path: str) -> httpx.Response:
-    """Reads a route that `release` added, and says so if the coordinator is too old for it."""
+async def request_since(
+    api: Api, release: str, feature: str, method: str, path: str, **options: Any
+) -> httpx.Response:
+    """Calls a route that `release` added, and says so if the coordinator is too old for it."""
     try:
-        return await api.request("GET", path)
+        return await api.request(method, path, **options)
     except ApiError as refused:
         if refused.status == 404:
             await require_release(api, release, f"{feature} needs")

@@ -14,7 +14,7 @@ from typing import Any
 
 from ..base.errors import ApiError, MeshError, logger
 from ..base.tables import Row, Table
-from ..net.releases import get_since
+from ..net.releases import request_since
 from ..net.transport import once
 from ..receipts.claims import Request
 from ..storage import before, delete_many, delete_one
@@ -30,6 +30,8 @@ from ..tasks.submission import TIME_LIMIT, Input, Prepared, Program, refuse_repa
 from ..tasks.uploads.uploader import for_each
 from ..tasks.work import BATCH, Stream, Work
 from .batches import SetItem, items_of_set
+from .check_report import CheckReport
+from .checks import Checking, check_options
 from .kept_files import with_kept_files
 from .parameters import Parameters
 from .reading import Reading
@@ -243,7 +245,8 @@ class AsyncSets:
     async def summary(self, /, id: str) -> dict[str, Any]:
         """Counts a set's rows, also while it runs: by the `levels` at which they were really
         verified, the modes that were `requested`, the causes of `failures`, and more."""
-        response = await get_since(self._api, "0.6.0", "a summary", f"/sets/{id}/summary")
+        path = f"/sets/{id}/summary"
+        response = await request_since(self._api, "0.6.0", "a summary", "GET", path)
         return {"suspect": 0, "suspect_inputs": 0, "suspect_sources": [], **response.json()}
 
     async def wait(self, /, id: str, *, repair: bool = False) -> SetInfo:
@@ -292,6 +295,32 @@ class AsyncSets:
         """Like `retry`, but also retries the tasks and sets that were cancelled because of this
         set. Maps the id of each stage to the id to follow, which for a set is the same."""
         return ids_to_follow(await retry_stage(self._api, id, True, options | {"dependents": True}))
+
+    async def check(
+        self,
+        /,
+        id: str,
+        *,
+        sample: int | None = None,
+        indexes: Iterable[int] | None = None,
+        node: str | None = None,
+        repair: bool = False,
+        timeout: float | None = None,
+    ) -> CheckReport:
+        """Has the coordinator run a set's completed rows again, and waits for its report. `indexes`
+        and `node` select rows, and `sample` draws that many of them at random.
+
+        Warns of a difference, of an unfinished check and of results in doubt. With `repair`, it
+        repairs those and all later stages instead, and raises RepairFailed if any doubt is left.
+        If the check takes over `timeout` seconds, it raises TimeoutError. The check then goes on,
+        as it does after an interruption, and the same call waits for it again.
+        """
+        options = check_options(sample, indexes, node)
+        return await Checking(self._api, id, is_set=True).run(options, repair, timeout)
+
+    async def cancel_check(self, /, id: str) -> CheckReport:
+        """Cancels the check of a set, and returns what it has found so far."""
+        return await Checking(self._api, id, is_set=True).cancel()
 
     async def table(self, /, id: str, *, exit_codes: bool = False, repair: bool = False) -> Rows:
         """Waits for a set, and returns a row for each task, as `pandas.DataFrame` accepts them: the

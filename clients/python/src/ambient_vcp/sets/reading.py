@@ -48,6 +48,36 @@ async def wait_for_end(api: Api, id: str) -> Json:
         ended_before = info["completed"] + info["failed"]
 
 
+class RepairRounds:
+    """The rounds of one call with `repair=True`."""
+
+    def __init__(self, api: Api) -> None:
+        self._api = api
+        self._rounds = 0
+        self._reports: list[RepairReport] = []  # of the last round
+
+    async def repair(self, stages: list[Json], problem: str) -> list[RepairReport]:
+        """Repairs each stage once more, or raises RepairFailed, which begins with `problem`."""
+        # After a refusal, or a cancellation by the user, another round would be of no use.
+        is_stuck = self._reports and not any(it.changed or it.unchanged for it in self._reports)
+        if is_stuck or self._rounds == REPAIR_ROUNDS:
+            why = "; ".join(reason for it in self._reports for reason in it.obstacles)
+            raise RepairFailed(
+                f"{problem}. The repair gave up after round {self._rounds}: "
+                + (why or "further results became suspect meanwhile")
+            )
+        self._rounds += 1
+        self._reports = []
+        for stage in stages:
+            options = {"suspect": True, "dependents": stage["dependents"]}
+            try:
+                response = await send_retry(self._api, stage, options)
+            except ApiError as refused:
+                raise RepairFailed(f"{problem}. The repair was refused: {refused}") from refused
+            self._reports.append(RepairReport.read(response["repair"]))
+        return self._reports
+
+
 class Reading:
     """One delivery of a job's results. Only a model's job can have several sets."""
 
@@ -55,8 +85,7 @@ class Reading:
         self._api = api
         self._ids = list(ids)
         self._repair = repair
-        self._rounds = 0
-        self._reports: list[RepairReport] = []  # of the last round
+        self._rounds = RepairRounds(api)
         self._said = ""
         self.sets: list[Json] = []  # as they were when the reading began
 
@@ -68,7 +97,8 @@ class Reading:
             self.sets = [await wait_for_end(self._api, id) for id in self._ids]
             if not self._repair or not (doubt := Doubt(self.sets)):
                 return
-            await self._repair_once(doubt)
+            for report in await self._rounds.repair(doubt.repairs(), f"{self._subject}: {doubt}"):
+                self._follow_moved_runs(report)
 
     async def collect(self, read: Callable[[Doubt], Awaitable[T]]) -> T:
         """Waits, and returns what `read` makes of the rows. It adds each row to its argument,
@@ -116,28 +146,7 @@ class Reading:
         """Warns of what was known when the reading began."""
         self._say(self._warning(self.sets, Doubt()))
 
-    async def _repair_once(self, doubt: Doubt) -> None:
-        # After a refusal, or a cancellation by the user, another round would be of no use.
-        is_stuck = self._reports and not any(it.changed or it.unchanged for it in self._reports)
-        if is_stuck or self._rounds == REPAIR_ROUNDS:
-            why = "; ".join(reason for it in self._reports for reason in it.obstacles)
-            raise RepairFailed(
-                f"{self._subject}: {doubt}. The repair gave up after round {self._rounds}: "
-                + (why or "further results became suspect meanwhile")
-            )
-        self._rounds += 1
-        self._reports = []
-        for stage in doubt.repairs():
-            options = {"suspect": True, "dependents": stage["dependents"]}
-            try:
-                response = await send_retry(self._api, stage, options)
-            except ApiError as refused:
-                message = f"{self._subject}: {doubt}. The repair was refused: {refused}"
-                raise RepairFailed(message) from refused
-            self._reports.append(RepairReport.read(response["repair"]))
-            await self._follow_moved_runs(self._reports[-1])
-
-    async def _follow_moved_runs(self, report: RepairReport) -> None:
+    def _follow_moved_runs(self, report: RepairReport) -> None:
         """Follows a run in segments that is a set by itself, because its repair is another set."""
         moved = {it["id"]: it["retry_id"] for it in report.stages if not it["failed"]}
         for place, info in enumerate(self.sets):

@@ -8,7 +8,7 @@ from typing import Any
 from urllib.parse import quote
 
 from ..base.errors import ApiError, warn
-from ..net.releases import get_since
+from ..net.releases import request_since
 from ..net.transport import Api
 from .doubt import give_warning
 
@@ -27,7 +27,8 @@ async def read_partial_files(api: Api, id: str, paths: Sequence[str]) -> dict[st
 async def _read(api: Api, id: str, parts: list[str], attempts: int = ATTEMPTS) -> dict[str, bytes]:
     """Returns these parts of one and the same state, or else all of its files."""
     path = f"/tasks/{id}/partial"
-    state: dict[str, Any] = (await get_since(api, "0.6.0", "partial output", path)).json()
+    response = await request_since(api, "0.6.0", "partial output", "GET", path)
+    state: dict[str, Any] = response.json()
     found, query = {}, {"state": state["state"]}
     try:
         for part in parts or [f"files/{it['path']}" for it in state["files"]]:

@@ -59,12 +59,16 @@ def stage_name(stage: dict[str, Any]) -> str:
     return f"{'set' if stage['is_set'] else 'task'} {stage['id']}"
 
 
+def stage_path(stage: dict[str, Any]) -> str:
+    return f"/{'sets' if stage['is_set'] else 'tasks'}/{stage['id']}"
+
+
 async def send_retry(api: Api, stage: dict[str, Any], options: dict[str, Any]) -> dict[str, Any]:
     """Retries a task or a set, and returns the last response. It takes several steps if the owner
     may not have all tasks pending at once, and a repair takes steps until it has ended."""
     body = _body_of(options, stage["is_set"])
     await _check_release(api, body)
-    path = f"/{'sets' if stage['is_set'] else 'tasks'}/{stage['id']}/retry"
+    path = f"{stage_path(stage)}/retry"
     path += "/dependents" if options.get("dependents") else ""
     # Older coordinators ignore the query.
     query = {"partial": "true"} if stage["is_set"] or options.get("dependents") else {}
@@ -112,17 +116,18 @@ def _body_of(options: dict[str, Any], is_set: bool) -> dict[str, Any]:
     for name in body.keys() & ROW_CHOICES:
         if not is_set:
             raise TypeError(f"{name}= chooses the rows of a set; use mesh.sets.retry")
-        body[name] = _chosen(name, body[name])
+        body[name] = chosen_rows(name, body[name], "retried")
     return body
 
 
-def _chosen(name: str, given: Any) -> list[Any]:
+def chosen_rows(name: str, given: Any, done: str) -> list[Any]:
+    """Returns the values of an option that chooses rows. `done` is a word such as "retried"."""
     if isinstance(given, (str, bytes)) or not isinstance(given, Iterable):
         raise TypeError(f"{name} is a list, such as [{given!r}]")
     if not (values := list(given)):
-        raise ValueError(f"{name} is empty, so nothing was retried")
+        raise ValueError(f"{name} is empty, so nothing was {done}")
     if any(isinstance(it, bool) for it in values):
-        raise TypeError(f"{name} lists what to retry, and is not a mask of True and False")
+        raise TypeError(f"{name} lists what is {done}, and is not a mask of True and False")
     return list(map(operator.index, values)) if name == "indexes" else values
 
 
