@@ -9,8 +9,8 @@ set(quick circuits demand fl_nodes fl_training invitations manual model_clients 
           proven python_maps quickstart reuse sets stretches tasks tokens upgrade verification webhooks)
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow bucket_content client_failover clients cmake compiled_circuits database_faults docs_examples functions
-         monitoring page_history page_operator page_retry page_submitter page_trust page_views
-         installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
+         monitoring page_checks page_history page_operator page_retry page_submitter page_trust
+         page_views installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node tab_outages tab_replay tab_stretches timeouts wheel
          witnesses_takeover
          direct export_crate pool pool_comparison pool_differences pool_upgrade python_doubt s3_client

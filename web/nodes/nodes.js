@@ -17,6 +17,7 @@ import {
   unseen,
 } from "../dom.js";
 import { idOf, readTasks, workColumns } from "../tasks/table.js";
+import { distrustButton } from "../trust/distrust.js";
 import { dangerButton } from "../ui/dialogs.js";
 import { goTo, itemLink, viewLink } from "../ui/links.js";
 import { actionColumn, filterForm, pagedList } from "../ui/lists.js";
@@ -198,7 +199,11 @@ export function openNode({ id, session }) {
   async function refresh() {
     /** @type {Api.Node} */
     const node = await get(path("nodes", id));
-    show(actions, node.status, () => session.isAdmin && [drainButton(node), removeButton(id)]);
+    show(
+      actions,
+      node.status,
+      () => session.isAdmin && [drainButton(node), distrustButton(id), removeButton(id)],
+    );
     show(about, node, describe);
     const page = await readTasks({ node_id: id }, kNewestTasks, 1);
     tasks.show(

@@ -29,6 +29,7 @@ import {
   programOf,
   taskState,
 } from "../tasks/table.js";
+import { checkSection } from "../trust/check.js";
 import { isInDoubt, setWarnings } from "../trust/doubt.js";
 import { levelColumn } from "../trust/levels.js";
 import { repairButton } from "../trust/repair.js";
@@ -153,6 +154,7 @@ export function openSet(place) {
   const [warnings, totals, waiting] = [make("div", { role: "status" }), make("div"), make("div")];
   const recentSummary = summaryReader();
   const pipeline = pipelineSection(session);
+  const check = checkSection(path("sets", id), true, session);
   /** @type {Column<Api.TaskInfo>[]} */
   const columns = [
     { name: "Task", cell: (task) => itemLink("tasks", task.task_id, `#${task.set_index}`) },
@@ -205,11 +207,14 @@ export function openSet(place) {
       warnings,
       about,
       waiting,
+      check.element,
       totals,
       pipeline.element,
       section("Tasks", filters, tasks.content),
     ],
-    follows: ["task", "probation"],
+    get follows() {
+      return ["task", "probation", ...check.follows()];
+    },
     async refresh() {
       /** @type {Api.Set} */
       const set = await get(path("sets", id));
@@ -217,18 +222,20 @@ export function openSet(place) {
       first ??= await readFirstTask(set);
       place.rename(setName(set));
       const hasResults = set.completed + set.failed > 0;
+      const hasCompleted = set.completed > 0;
       show(
         actions,
-        [set.status, hasResults, set.failed > 0, set.cancelled > 0, !set.repairing],
+        [set.status, hasCompleted, set.failed > 0, set.cancelled > 0, !set.repairing],
         () => [
           hasResults && makeButton("Save the results", () => saveResults(set.set_id)),
-          session.maySubmit && changes(set),
+          session.maySubmit && [hasCompleted && check.button, changes(set)],
         ],
       );
       show(about, [set, first?.task_id], () => describe(set, first));
       const [obstacle] = await Promise.all([
         readObstacle(set),
         drawSummary(set),
+        hasCompleted && check.refresh(),
         tasks.refresh(),
         pipeline.refresh(set),
       ]);

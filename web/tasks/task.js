@@ -28,6 +28,7 @@ import { inviteButtons } from "../nodes/invite.js";
 import { receiptSection } from "../receipts/receipt.js";
 import { pipelineSection } from "../sets/pipeline.js";
 import { retryPipeline } from "../sets/retry.js";
+import { checkSection } from "../trust/check.js";
 import { isInDoubt, taskWarnings } from "../trust/doubt.js";
 import { requestedOf } from "../trust/levels.js";
 import { repairButton } from "../trust/repair.js";
@@ -218,6 +219,10 @@ async function retry(target, options) {
 }
 
 /** @param {Api.TaskInfo} task */
+const canBeChecked = (task) =>
+  task.status === "completed" && task.task_type !== "federated_learning";
+
+/** @param {Api.TaskInfo} task */
 function changes(task) {
   const target = path("tasks", task.task_id);
   if (!hasEnded(task)) {
@@ -276,6 +281,7 @@ export function openTask({ id, session, rename }) {
   const results = make("div", {}, outcome, live);
   const timeline = timelineSection(id);
   const pipeline = pipelineSection(session);
+  const check = checkSection(path("tasks", id), false, session);
   const stop = new AbortController();
   /** @type {Api.TaskInfo | null} */
   let ended = null;
@@ -286,7 +292,11 @@ export function openTask({ id, session, rename }) {
   /** @type {(task: Api.TaskInfo, explained: Api.Explanation | null) => void} */
   function draw(task, explained) {
     show(told, task.status, (status) => `The task is ${status}.`);
-    show(actions, hasEnded(task), () => session.maySubmit && changes(task));
+    show(
+      actions,
+      hasEnded(task),
+      () => session.maySubmit && [canBeChecked(task) && check.button, changes(task)],
+    );
     // All parts are drawn from the same response, so that the receipt is compared with what is shown.
     const shown = { ...task, result: null, ran: task.result?.execution_time_ms };
     show(about, shown, () => summary(task, gasLimit));
@@ -326,6 +336,11 @@ export function openTask({ id, session, rename }) {
   /** @param {Api.TaskInfo} task */
   async function drawDetails(task) {
     try {
+      if (canBeChecked(task) && (await check.refresh())) {
+        // A check can make the task suspect, and adds to its timeline.
+        rereadAt = 0;
+        timeline.expire();
+      }
       await timeline.refresh(gasLimit);
       // The files of earlier stages arrive just before a task starts.
       if (requestOf !== task.status) {
@@ -370,13 +385,16 @@ export function openTask({ id, session, rename }) {
       note("Task ", code(id)),
       told,
       about,
+      check.element,
       results,
       timeline.element,
       pipeline.element,
       request,
       evidence,
     ],
-    follows: ["task", "node", "probation"],
+    get follows() {
+      return ["task", "node", "probation", ...check.follows()];
+    },
     refresh,
     close: () => stop.abort(),
   };

@@ -18,6 +18,7 @@ import {
   unseen,
   words,
 } from "../dom.js";
+import { outcomeMark } from "../trust/check_report.js";
 import { itemLink } from "../ui/links.js";
 import { redraw, setText } from "../ui/redraw.js";
 import { wholeLog } from "./result.js";
@@ -30,6 +31,7 @@ const kCoordinatorRuns = {
   audit: "The coordinator ran it too, as an audit.",
   check: "The coordinator ran it too, to check the result.",
 };
+const kCheckColours = { right: "good", wrong: "bad", not_compared: "soft" };
 const kShortenings = {
   limit: "It was shortened to the limit for logs of attempts without a result.",
   quota: "It was shortened, because its owner’s storage was full.",
@@ -230,9 +232,16 @@ const closing = ({ status, created_at: created, ended_at: ended, coordinator_run
     run && note(kCoordinatorRuns[run]),
   ];
 
+/** @param {NonNullable<Api.TaskTimeline["later_check"]>} check */
+const laterCheck = ({ at, outcome, detail }) => [
+  headline(make("strong", {}, "Checked by the coordinator"), clock(at)),
+  make("p", { class: "findings" }, outcomeMark(outcome)),
+  detail && make("p", { class: "detail" }, detail),
+];
+
 /** @param {string} id */
 export function timelineSection(id) {
-  const [first, last] = [make("li"), make("li")];
+  const [first, last, checked] = [make("li"), make("li"), make("li")];
   const list = make("ol", { class: "timeline" }, first, last);
   const element = section("Timeline", make("div", { class: "panel" }, list));
   element.hidden = true;
@@ -240,11 +249,12 @@ export function timelineSection(id) {
   const entries = new Map();
   /** @type {Api.TaskTimeline | null} */
   let known = null;
+  let isFinal = false;
   let showsAll = false;
 
   /** @type {(timeline: Api.TaskTimeline, gasLimit: number) => void} */
   function draw(timeline, gasLimit) {
-    const { attempts, status, ended_at: ended } = timeline;
+    const { attempts, status, ended_at: ended, later_check: check } = timeline;
     const shown = attempts.filter(
       (each, index) =>
         showsAll || entries.has(each.epoch) || index >= attempts.length - kShownAtFirst,
@@ -276,17 +286,27 @@ export function timelineSection(id) {
     show(last, ends, () => closing(timeline));
     last.hidden = !ended;
     last.dataset.colour = status === "completed" ? "good" : status === "failed" ? "bad" : "soft";
+    if (check) {
+      show(checked, check, laterCheck);
+      checked.dataset.colour = kCheckColours[check.outcome];
+      if (!checked.parentNode) list.append(checked);
+    }
     element.hidden = false;
   }
 
   return {
     element,
+    /** Makes the next refresh read the timeline, even if the task and its attempts have ended. */
+    expire() {
+      isFinal = false;
+    },
     /** @param {number} gasLimit */
     async refresh(gasLimit) {
-      if (known?.ended_at && known.attempts.every((each) => each.outcome)) return;
+      if (isFinal) return;
       /** @type {Api.TaskTimeline} */
       const timeline = await get(path("tasks", id, "timeline"), { logs: "false" });
       known = timeline;
+      isFinal = Boolean(timeline.ended_at) && timeline.attempts.every((each) => each.outcome);
       draw(timeline, gasLimit);
     },
   };

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// Lets an administrator treat a node as caught, for example after finding bad memory in it.
+
+import { path, post } from "../api.js";
+import { make } from "../dom.js";
+import { dangerButton } from "../ui/dialogs.js";
+import { viewLink } from "../ui/links.js";
+
+/** @param {Api.DistrustedNode} node */
+const outcomeOf = ({ node_id: id, was_caught: wasCaught }) => [
+  make(
+    "p",
+    {},
+    wasCaught
+      ? `Nothing has changed, because the results that rest on ${id} were suspect already.`
+      : `The results that rest on ${id} are now suspect.`,
+  ),
+  make("p", {}, viewLink("suspect", {}, "Show the suspect results")),
+];
+
+/** @param {string} id */
+export const distrustButton = (id) =>
+  dangerButton("Distrust", {
+    title: `Distrust ${id}`,
+    text: "The node is treated as if it had been caught with a wrong result. It goes on probation, and the results of all owners that rest on its word become suspect until they are checked or repaired. This cannot be undone.",
+    verb: "Distrust the node",
+    act: async () => outcomeOf(await post(path("nodes", id, "distrust"))),
+  });
