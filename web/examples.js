@@ -152,6 +152,9 @@ const kStopped =
 
 const kSet = { name: "example", tasks: 1 };
 const kNewSet = take("ID", "set_id", "sets", ...json(kSet));
+const kEndedSet = kNewSet + prepare(kWait, ...json({ ...kTask, set_id: "$ID" }));
+const kCheckedSet = kEndedSet + prepare("sets/$ID/check", kPost);
+const kCheckedTask = kEndedTask + prepare("tasks/$ID/check", kPost);
 
 const kModule = [kWat, `-d '(module (func (export "answer") (result i32) i32.const 42))'`];
 const kNewModule = take("ID", "module_id", "modules", ...kModule);
@@ -380,6 +383,9 @@ const kCommands = {
   post_tasks_id_retry: kEndedTask + call("tasks/$ID/retry", kPost),
   post_tasks_id_retry_dependents:
     kParkedTask + prepare("tasks/$ID/cancel", kPost) + call("tasks/$ID/retry/dependents", kPost),
+  post_tasks_id_check: kEndedTask + call("tasks/$ID/check", kPost),
+  get_tasks_id_check: kCheckedTask + call("tasks/$ID/check"),
+  post_tasks_id_check_cancel: kCheckedTask + call("tasks/$ID/check/cancel", kPost),
   delete_tasks_id: kEndedTask + call("tasks/$ID", kDelete),
   // The bulk deletion examples select only what they created.
   post_tasks_delete:
@@ -395,6 +401,9 @@ const kCommands = {
   post_sets_id_cancel: kNewSet + call("sets/$ID/cancel", kPost),
   post_sets_id_retry: kNewSet + call("sets/$ID/retry", kPost),
   post_sets_id_retry_dependents: kNewSet + call("sets/$ID/retry/dependents", kPost),
+  post_sets_id_check: kEndedSet + call("sets/$ID/check", ...json({ sample: 300 })),
+  get_sets_id_check: kCheckedSet + call("sets/$ID/check"),
+  post_sets_id_check_cancel: kCheckedSet + call("sets/$ID/check/cancel", kPost),
   delete_sets_id: kNewSet + prepare("sets/$ID/cancel", kPost) + call("sets/$ID", kDelete),
   post_sets_delete:
     kNewName +
@@ -423,6 +432,7 @@ const kCommands = {
   post_nodes_id_leave: kNewNode + call("nodes/$ID/leave", kPost),
   post_nodes_id_drain: kNewNode + call("nodes/$ID/drain", kPost),
   post_nodes_id_undrain: kNewNode + call("nodes/$ID/undrain", kPost),
+  post_nodes_id_distrust: kNewNode + call("nodes/$ID/distrust", kPost),
   put_nodes_id_heartbeat:
     kNewNode +
     call("nodes/$ID/heartbeat", "-X PUT", ...json({ telemetry: { cpu_usage_percent: 40 } })),

@@ -319,11 +319,13 @@ void Scheduler::verified(Time now, const TaskId& id, const Verdict& verdict) {
 }
 
 void Scheduler::convict(Time now, Offence offence) {
+  parts_->judge.count_later(offence);
   const Lease any{.node = offence.node, .granted_at = now};
   at(now).nodes.note_offence(any, std::move(offence));
 }
 
 void Scheduler::convict_departed(Time now, Node last, Offence offence) {
+  parts_->judge.count_later(offence);
   at(now).nodes.note_offence_of_departed(std::move(last), std::move(offence));
 }
 

@@ -213,7 +213,7 @@ struct CheckInfo {
   std::string status;
   std::string verdict;
   std::string summary;
-  std::uint64_t known_wrong = 0;
+  std::string created_at;
   std::uint64_t drawn = 0;
   std::uint64_t right = 0;
   std::uint64_t wrong = 0;
@@ -222,7 +222,7 @@ struct CheckInfo {
   std::vector<StageId> sources;
   bool is_yielding = false;
   void describe(auto visit) { visit("status", status, "verdict", verdict, "summary", summary,
-    "known_wrong", known_wrong, "drawn", drawn, "right", right, "wrong", wrong, "not_compared",
+    "created_at", created_at, "drawn", drawn, "right", right, "wrong", wrong, "not_compared",
     not_compared, "findings", findings, "sources", sources, "is_yielding", is_yielding); }
 };
 

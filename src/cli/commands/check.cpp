@@ -85,6 +85,7 @@ Result<ReceivedCheck> run_check(Session& session, const StageId& stage, const st
   const SignalCallback on_signal(
       [hint] { (void)!::write(STDERR_FILENO, hint.data(), hint.size()); });
   wait_when_unreachable(session, "the check continues when it is back, and vcp keeps waiting");
+  const std::string created_at = check.info.created_at;
   Progress progress;
   for (auto pause = kFirstCheckPause; check.info.status == "running";
        pause = std::min(pause * 3 / 2, kLongestCheckPause)) {
@@ -95,6 +96,9 @@ Result<ReceivedCheck> run_check(Session& session, const StageId& stage, const st
                   info.is_yielding ? "the coordinator first verifies other tasks" : "");
     std::this_thread::sleep_for(pause);
     VCP_TRY_ASSIGN(check, receive_check(session.get(route)));
+    if (check.info.created_at != created_at) {
+      return fail(Code::conflict, "the check has ended, but a newer one has replaced its report");
+    }
   }
   return check;
 }

@@ -60,6 +60,9 @@ class Judge {
   std::vector<Attempt> convict(Task& task, RunView truth, bool by_votes);
   void count_rerun() { ++counts_.rechecked; }
 
+  /// Counts an offence that was found after its task had ended.
+  void count_later(const Offence& offence) { counts_.disputed += offence.is_doubt ? 0 : 1; }
+
   /// Judges a result from a replica whose lease was lost before a quorum agreed without it. A late
   /// result never changes its task, but it counts once for or against its node.
   void judge_late(const Report& report);

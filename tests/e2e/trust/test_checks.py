@@ -2,6 +2,7 @@
 """The coordinator runs completed tasks again on request, and blames only the nodes that lied."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -28,9 +29,9 @@ class Mesh(Desk):
     def get(self, path: str) -> Json:
         return dict(ok(self.daemon.admin.get(path)))
 
-    def answered(self, node: FakeNode, *outputs: str, settings: str = "", source: str = TRUE) -> str:
+    def answered(self, node: FakeNode, *outputs: str, source: str = TRUE) -> str:
         """Returns a sweep whose rows the node has answered like this."""
-        sweep = self.sweep(source, f"count = {len(outputs)}\n{settings}")
+        sweep = self.sweep(source, f"count = {len(outputs)}")
         for output in outputs:
             ok(node.result(node.lease_one(), output.encode()))
         return sweep
@@ -247,3 +248,14 @@ def test_a_quorum_that_waits_for_a_third_node_says_that_its_answers_differ(mesh:
         node = mesh.played(name)
         ok(node.result(node.lease_one(), output))
     assert "its answers differ" in mesh.run("tasks", "explain", task)[0]
+
+
+def test_the_coordinator_settles_one_rank_of_a_gang(mesh: Mesh) -> None:
+    nodes = [mesh.played(f"n{number}") for number in range(4)]
+    task = mesh.submit(TRUE, "--verify", "quorum", "--nodes", 2)
+    with ThreadPoolExecutor(len(nodes)) as pool:
+        leases = list(pool.map(FakeNode.lease_one, nodes))
+    for node, lease in zip(nodes, leases, strict=True):
+        ok(node.result(lease, b"false" if node is nodes[0] else b"true", rank=lease["rank"]))
+    assert mesh.run("tasks", "wait", task, "--timeout", 60)[0] == "truetrue"
+    assert [mesh.disputed(node.node_id) for node in nodes] == [1, 0, 0, 0]

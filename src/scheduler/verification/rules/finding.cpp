@@ -52,7 +52,8 @@ Finding judge_completed(const Task& task, const OwnResult& own) {
       finding.detail = describe_difference(answer, *run);
     } else if (worst == Fault::none && !same(answer, *run)) {
       finding.outcome = CheckOutcome::not_compared;
-      finding.detail = describe_difference(answer, *run) + ", but its node followed other rules";
+      finding.detail =
+          describe_difference(answer, *run) + ", but its node may have followed other rules";
     }
   }
   finding.is_doubt = worst == Fault::doubt;
