@@ -4,34 +4,29 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "rest/responses.hpp"
-#include "retries/routes/cursor.hpp"
 #include "retries/routes/request.hpp"
+#include "retries/steps/progress.hpp"
 #include "tasks/routes/filter.hpp"
-#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/user_agent.hpp"
 
 namespace {
 
 /// Returns the cursor as the coordinator would write it after reading it.
-vcp::Result<std::string> rewrite_cursor(const std::string& cursor) {
-  using namespace vcp;
-  const std::string query = "cursor=" + cursor;
-  http::Request request;
-  request.query = query;
-  const rest::QueryRules rules{.known = {"partial", "cursor"}, .repeatable = ""};
-  const auto progress = rest::RetryProgress::read(rest::Query(request, rules), Time());
-  if (!progress) return std::unexpected(progress.error());
-  return progress->cursor();
+std::optional<std::string> rewrite_cursor(std::string_view cursor) {
+  vcp::server::RetryProgress progress{vcp::Time()};
+  if (!progress.continue_at(cursor)) return std::nullopt;
+  progress.pause();
+  return progress.cursor();
 }
 
 void check_cursor(std::string_view text) {
-  const auto cursor = rewrite_cursor(vcp::to_hex(text));
-  if (!cursor && cursor.error().code != vcp::Code::invalid) std::abort();
-  if (cursor && !text.empty() && rewrite_cursor(*cursor).value_or("") != *cursor) std::abort();
+  const auto cursor = rewrite_cursor(text);
+  if (cursor && rewrite_cursor(*cursor) != cursor) std::abort();
 }
 
 }  // namespace
@@ -52,7 +47,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
   for (const std::string_view start :
        {"", R"({"suspect":true,)", R"({"indexes":)", R"({"causes":)"}) {
-    const auto asked = rest::RetryRequest::read(std::string(start).append(text).append("}"));
+    const auto asked = rest::read_retry_request(std::string(start).append(text).append("}"));
     if (!asked && asked.error().code != Code::invalid) std::abort();
   }
 

@@ -30,6 +30,7 @@ States Api::make_states(server::Assembly& parts, const Options& options) {
   return {common,
           WatchState{common, consumers.watches, services.live_logs},
           PollState{common, consumers.polls, services.live_logs},
+          RetryState{common, parts.repair_searches},
           ProofState{common, services.proofs},
           ReceiptState{common, services.receipts, options.witnessing},
           WebhookState{common, consumers.webhooks.outbox()},

@@ -8,6 +8,7 @@
 #include "engine/coordinator.hpp"
 #include "engine/scheduler_reader.hpp"
 #include "options.hpp"
+#include "retries/steps/search.hpp"
 #include "state/event_loop.hpp"
 
 namespace vcp::server {
@@ -67,6 +68,7 @@ class Assembly {
   const SchedulerReader reader{writer_, io, services.clock};
   const Core core{coordinator,    services.views, services.contents,
                   services.pools, services.clock, services.random};
+  RecentSearches repair_searches;
 };
 
 }  // namespace vcp::server

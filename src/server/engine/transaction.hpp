@@ -89,6 +89,7 @@ class Transaction {
   Events announced = {};
   std::uint64_t forgotten = 0;             ///< the number of deleted tasks
   bool has_forgotten_checkpoints = false;  ///< some of these tasks had checkpoints
+  bool has_changed_repairs = false;        ///< a task was given a repair, or deleted with one
   std::vector<Contents::Pin> pins = {};    ///< keep content until the consumers have counted it
   std::vector<Digest> unreferenced = {};   ///< content to remove once this commit is durable
 

@@ -16,6 +16,7 @@
 namespace vcp::server {
 class Backups;
 class LeasePolls;
+class RecentSearches;
 class SchedulerReader;
 class TaskStatistics;
 class Watches;
@@ -33,6 +34,7 @@ struct Limits {
   std::uint64_t scratch_bytes = 1ULL << 30;   ///< for one task
   std::uint64_t fl_model_bytes = 4ULL << 30;  ///< for a federated learning model
   std::uint64_t proving_key_bytes = 4ULL << 30;
+  std::optional<std::uint64_t> retained_tasks = {};  ///< the most ended tasks that are kept
 
   /// Returns the reason why a task cannot have this much scratch space, or "" if it can.
   [[nodiscard]] std::string scratch_problem(std::uint64_t bytes) const {
@@ -76,6 +78,10 @@ struct WatchState : State {
 struct PollState : State {
   server::LeasePolls& polls;
   server::LiveLogs& live_logs;
+};
+
+struct RetryState : State {
+  server::RecentSearches& searches;
 };
 
 struct ProofState : State {
@@ -131,7 +137,7 @@ struct SystemState : BacklogState {
 };
 
 using States =
-    std::tuple<State, WatchState, PollState, ProofState, ReceiptState, WebhookState, BackupState,
-               ContentState, NodeListState, InstallerState, BacklogState, SystemState>;
+    std::tuple<State, WatchState, PollState, RetryState, ProofState, ReceiptState, WebhookState,
+               BackupState, ContentState, NodeListState, InstallerState, BacklogState, SystemState>;
 
 }  // namespace vcp::rest

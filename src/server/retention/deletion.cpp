@@ -111,6 +111,8 @@ void erase_task(Transaction& transaction, const EndedTask& task) {
   // The retries of suspect tasks are recorded too.
   if (task.may_have_retry || !transaction.views.offenders.empty()) forget_retry(batch, task.id);
   if (!transaction.views.offenders.empty()) forget_repair(batch, task.id);
+  const auto repair = noted_repair(transaction.views, task.id);
+  transaction.has_changed_repairs |= !repair || repair->has_value();
   erase_equal(transaction, task);
   ReceiptLog::forget(batch, task.id);
   if (task.has_checkpoints) {

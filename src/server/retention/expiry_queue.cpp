@@ -67,7 +67,10 @@ Result<ExpiryQueue::Expired> ExpiryQueue::scan(const Request& request) {
   accept(request);
   Progress progress{.request = request};
   if (request.surplus > 0) {
-    VCP_TRY_ASSIGN(progress.expired.uncounted, count_tasks_with_repairs(backend_));
+    if (!repaired_) {
+      VCP_TRY_ASSIGN(repaired_, count_tasks_with_repairs(backend_));
+    }
+    progress.expired.uncounted = *repaired_;
   }
   do {
     VCP_TRY_ASSIGN(const bool advanced, advance(progress));
@@ -86,6 +89,7 @@ void ExpiryQueue::accept(const Request& request) {
     }
   }
   unread_.insert(unread_.end(), request.ended_late.begin(), request.ended_late.end());
+  if (request.restart || request.has_changed_repairs) repaired_.reset();
   if (!request.restart) return;
   reached_ = {};
   heap_ = {};

@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <queue>
 #include <string_view>
 #include <vector>
@@ -45,11 +46,12 @@ class ExpiryQueue {
   };
 
   struct Request {
-    Time ended_before = Time::min();  ///< Work that ended by this time has expired.
-    std::uint64_t surplus = 0;        ///< How many tasks to delete regardless of age.
-    std::uint64_t transient = 0;      ///< How much of the surplus must not cost a kept state.
-    std::uint64_t commit = 0;         ///< The last commit that `ended_late` and the store cover.
-    bool restart = false;             ///< Whether to begin again at the first task.
+    Time ended_before = Time::min();   ///< Work that ended by this time has expired.
+    std::uint64_t surplus = 0;         ///< How many tasks to delete regardless of age.
+    std::uint64_t transient = 0;       ///< How much of the surplus must not cost a kept state.
+    std::uint64_t commit = 0;          ///< The last commit that `ended_late` and the store cover.
+    bool restart = false;              ///< Whether to begin again at the first task.
+    bool has_changed_repairs = false;  ///< Whether the tasks with repairs must be counted again.
     std::vector<TaskId> ended_late = {};  ///< Tasks up to `reached` that have ended since.
     /// Entries that were yielded earlier: deleted sets, whose tasks come next, and whatever could
     /// not be deleted then.
@@ -94,6 +96,7 @@ class ExpiryQueue {
   const ResumableStates& states_;
 
   TaskId reached_;
+  std::optional<std::uint64_t> repaired_;  // the number of tasks with repairs, if it is known
   /// An entry may be placed too early. That is corrected when it reaches the top.
   std::priority_queue<Entry, std::deque<Entry>, std::greater<>> heap_;
   std::map<model::SetId, Members> members_;

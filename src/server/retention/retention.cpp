@@ -9,6 +9,7 @@
 #include "deletion.hpp"
 #include "records/keys.hpp"
 #include "records/read_table.hpp"
+#include "retries/keeping.hpp"
 #include "retries/traces.hpp"
 #include "state/recovery.hpp"
 #include "vcp/base/logging.hpp"
@@ -24,6 +25,7 @@ namespace {
 /// Returns whether the task or set cannot be deleted yet.
 bool is_deletion_blocked(const Transaction& transaction, const ExpiryQueue::Entry& entry) {
   if (transaction.scheduler.is_awaited({entry.id})) return true;
+  if (is_kept_for_repair(transaction.views, {entry.id}, transaction.now)) return true;
   const model::SetPtr set = entry.is_set ? transaction.scheduler.find_set({entry.id}) : nullptr;
   return set && !set->has_ended();
 }
@@ -101,6 +103,7 @@ void Retention::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   }
   if (cycle.transaction.has_forgotten_checkpoints)
     cycle.follow_up([this] { delete_checkpoints(); });
+  next_.has_changed_repairs |= cycle.transaction.has_changed_repairs;
   note_late_endings(changes);
   if (is_scan_due()) start_scan(cycle);
 }
@@ -114,6 +117,9 @@ void Retention::sweep(Transaction& transaction) {
   if (!forgot) spdlog::warn("cannot delete records of caught nodes: {}", forgot.error().message);
   if (const Result<> erased = erase_dead_traces(views, transaction.batch, next_trace_); !erased) {
     spdlog::warn("cannot delete the traces of deleted tasks: {}", erased.error().message);
+  }
+  if (const Result<> erased = erase_lapsed_keeping(transaction); !erased) {
+    spdlog::warn("cannot delete the marks of past repairs: {}", erased.error().message);
   }
   if (keep_.unused_blobs_for) {
     const BlobDeletion unused({.used_before = transaction.now - *keep_.unused_blobs_for});
@@ -224,12 +230,16 @@ Result<> Retention::delete_expired(Transaction& transaction, const ExpiryQueue::
     if (set && set->updated_at <= entry.ended_at) transaction.scheduler.forget_set(set->id);
     next_.returned.push_back(entry);
   }
-  VCP_TRY_ASSIGN(const DeletedTasks counts, delete_tasks(transaction, expired.tasks));
-  if (counts.needed == 0) return {};
+  std::vector<EndedTask> deletable;
   for (const EndedTask& task : expired.tasks) {
     const ExpiryQueue::Entry entry{.ended_at = task.ended_at, .id = task.id.bytes};
-    if (is_deletion_blocked(transaction, entry)) blocked_.push_back(entry);
+    if (is_deletion_blocked(transaction, entry)) {
+      blocked_.push_back(entry);
+    } else {
+      deletable.push_back(task);
+    }
   }
+  VCP_TRY(delete_tasks(transaction, deletable));
   return {};
 }
 

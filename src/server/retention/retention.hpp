@@ -71,7 +71,7 @@ class Retention final : public Consumer {
 
   ExpiryQueue expiry_;                      ///< used only by the one scan that is running
   ExpiryQueue::Request next_;               ///< what the next scan must be told
-  std::deque<ExpiryQueue::Entry> blocked_;  ///< running sets, and whatever unfinished tasks need
+  std::deque<ExpiryQueue::Entry> blocked_;  ///< running sets, and whatever other work needs
   /// The ended rows of the running sets that exceed the limit on tasks by themselves.
   std::map<model::SetId, std::uint64_t> oversized_;
   TaskId scanned_to_;

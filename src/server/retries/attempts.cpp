@@ -127,6 +127,11 @@ void forget_repair(store::Batch& batch, const TaskId& task) {
   batch.erase(store::Table::meta, repair_key(task));
 }
 
+Result<std::optional<TaskId>> noted_repair(const Views& views, const TaskId& task) {
+  if (views.offenders.empty()) return std::nullopt;
+  return read_noted_id(views, repair_key(task));
+}
+
 Result<std::uint64_t> count_tasks_with_repairs(const store::Backend& backend) {
   std::uint64_t count = 0;
   const auto add = [&count](std::string_view, std::string_view) {
@@ -139,8 +144,7 @@ Result<std::uint64_t> count_tasks_with_repairs(const store::Backend& backend) {
 }
 
 Result<TaskPtr> find_repair(const Views& views, const TaskId& task) {
-  if (views.offenders.empty()) return nullptr;
-  VCP_TRY_ASSIGN(const auto id, read_noted_id(views, repair_key(task)));
+  VCP_TRY_ASSIGN(const auto id, noted_repair(views, task));
   if (!id) return nullptr;
   Result<TaskPtr> repair = views.tasks.find(*id);
   while (repair && *repair && (*repair)->next) repair = views.tasks.find(*(*repair)->next);

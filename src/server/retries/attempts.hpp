@@ -39,6 +39,9 @@ void forget_retry(store::Batch& batch, const TaskId& task);
 void note_repair(store::Batch& batch, const TaskId& task, const TaskId& repair);
 void forget_repair(store::Batch& batch, const TaskId& task);
 
+/// Returns the id that `note_repair` recorded for a task, if any.
+[[nodiscard]] Result<std::optional<TaskId>> noted_repair(const Views& views, const TaskId& task);
+
 /// Returns how many of the kept tasks have a repair, whatever has become of it.
 [[nodiscard]] Result<std::uint64_t> count_tasks_with_repairs(const store::Backend& backend);
 

@@ -33,6 +33,7 @@ Result<model::TaskPtr> RetryTask::run(Transaction& transaction) {
     note_replaced(transaction.batch, retry->spec->set->set, ended->id);
   } else if (is_repair) {
     note_repair(transaction.batch, ended->id, retry->id);
+    transaction.has_changed_repairs = true;
   } else if ((is_retry_noted(*ended) || views.offenders.is_suspect(*ended)) &&
              views.tasks.is_kept(ended->id).value_or(false)) {
     note_retry(transaction.batch, ended->id, retry->id);
@@ -56,6 +57,10 @@ Result<RetryTasks::Outcome> RetryTasks::run(Transaction& transaction) {
     }
   }
   return outcome;
+}
+
+Result<model::SetPtr> ReopenSet::run(Transaction& transaction) const {
+  return transaction.scheduler.reopen_set(transaction.now, id);
 }
 
 Result<bool> MarkRestart::run(Transaction& transaction) const {

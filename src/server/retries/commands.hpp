@@ -37,6 +37,13 @@ struct RetryTasks {
   [[nodiscard]] Result<Outcome> run(Transaction& transaction);
 };
 
+/// Allows the tasks of a set to be retried, even if the set was cancelled.
+struct ReopenSet {
+  model::SetId id;
+
+  [[nodiscard]] Result<model::SetPtr> run(Transaction& transaction) const;
+};
+
 /// Records whether a repair has yet to submit some rows that a false failure has cancelled. The set
 /// itself no longer says so once it has been reopened, and the rows take many commits.
 struct MarkRestart {

@@ -9,8 +9,8 @@
 #include "doubts.hpp"
 
 /// Decides which results to repair. A *round* of repair tries each doubtful result once. It takes
-/// several steps, since a stage can run again only after its sources have been settled. Nothing
-/// about a round is stored: each step reads from the tasks what has happened since it began.
+/// several steps, since a stage can run again only after its sources have been settled. A
+/// round's progress is not stored: each step reads from the tasks what has happened since it began.
 namespace vcp::server {
 
 struct RepairRound {
@@ -64,12 +64,18 @@ void describe(Visitor& visit, const RepairedStage& r) {
 struct RepairReport {
   RepairCounts counts = {};
   std::vector<RepairedStage> stages = {};
+  std::optional<std::string> warning = {};
+  std::vector<Stage> kept = {};  ///< The stages that the round keeps from retention.
 };
 
 template <class Visitor>
 void describe(Visitor& visit, const RepairReport& r) {
   describe(visit, r.counts);
   visit(r.stages, {.name = "stages", .schema = "RepairedStage"});
+  visit(r.warning, {.name = "warning",
+                    .help = "Only in the first response: the repaired stages may exceed the number "
+                            "of ended tasks that the coordinator keeps.",
+                    .empty = Empty::left_out});
 }
 
 inline constexpr FieldSpec kRepairReportField{.name = "repair",

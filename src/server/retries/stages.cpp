@@ -86,24 +86,42 @@ Result<WorkId> StoppedStages::current_stage(const WorkId& id) {
 // --- ReadingStages
 
 Result<> ReadingStages::add(const model::Task& task) {
-  for (const WorkId& id : lenders_of(*task.spec)) {
-    VCP_TRY_ASSIGN(const Stage reader, submitted_stage(stage_of(task).id));
+  const std::set<WorkId> lenders = lenders_of(*task.spec);
+  const bool was_stopped = was_stopped_upstream(task, /*is_after_repair=*/true);
+  if (lenders.empty() && !was_stopped && task.spec->repair() == nullptr) return {};
+  VCP_TRY_ASSIGN(const Stage own, submitted_stage(stage_of(task).id));
+  if (own != stage_of(task)) needs_[own].insert(stage_of(task));
+  for (const WorkId& id : lenders) {
     VCP_TRY_ASSIGN(const Stage lender, submitted_stage(id));
-    readers_[lender].insert(reader);
+    readers_[lender].insert(own);
+    needs_[lender].insert(own);
+  }
+  if (!was_stopped) return {};
+  for (const WorkId& id : task.spec->after->work) {
+    VCP_TRY_ASSIGN(const Stage predecessor, submitted_stage(id));
+    needs_[predecessor].insert(own);
   }
   return {};
 }
 
-Result<std::vector<Stage>> ReadingStages::from(const Stage& first) {
+Result<Pipeline> ReadingStages::from(const Stage& first) {
   VCP_TRY_ASSIGN(const Stage submitted, submitted_stage(first.id));
-  std::vector<Stage> reached{submitted};
-  std::set<Stage> known{submitted};
+  Pipeline pipeline{.readers = reach(submitted, readers_), .needed = reach(submitted, needs_)};
+  pipeline.readers.front() = first;
+  return pipeline;
+}
+
+/// Returns `first`, and then the stages to which the edges lead from it, the nearest first.
+std::vector<Stage> ReadingStages::reach(const Stage& first, const Edges& edges) const {
+  std::vector<Stage> reached{first};
+  std::set<Stage> known{first};
   for (std::size_t i = 0; i < reached.size(); ++i) {
-    for (const Stage& reader : readers_[reached[i]]) {
-      if (known.insert(reader).second) reached.push_back(reader);
+    const auto next = edges.find(reached[i]);
+    if (next == edges.end()) continue;
+    for (const Stage& stage : next->second) {
+      if (known.insert(stage).second && !is_deleted(views_, stage)) reached.push_back(stage);
     }
   }
-  reached.front() = first;
   return reached;
 }
 

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <set>
+#include <string>
 #include <unordered_map>
 #include <vector>
 
@@ -10,6 +11,20 @@
 
 /// Finds the later stages of a pipeline. No index has them, so the caller adds the owner's tasks.
 namespace vcp::server {
+
+/// The stage that a request names.
+struct OwnedStage {
+  Stage stage;
+  std::string owner;
+};
+
+[[nodiscard]] inline OwnedStage owned_stage_of(const model::Set& set) {
+  return {.stage = {.id = {set.id.bytes}, .is_set = true}, .owner = set.spec.owner};
+}
+
+[[nodiscard]] inline OwnedStage owned_stage_of(const model::Task& task) {
+  return {.stage = stage_of(task), .owner = task.spec->owner};
+}
 
 /// Returns whether a task was cancelled for a reason that a retry of its predecessors can remove.
 /// After a repair, a predecessor that had completed may also have a file that it lacked.
@@ -46,6 +61,15 @@ class StoppedStages {
   std::unordered_map<model::WorkId, model::WorkId> stages_;  // Caches `current_stage`.
 };
 
+/// The stages that the repair of one stage concerns.
+struct Pipeline {
+  /// That stage, and then those that read its files, directly or not. A stage that was repaired
+  /// under a new id has the id under which it was submitted.
+  std::vector<Stage> readers = {};
+  /// The same stages, their repairs under new ids, and the stages that they have cancelled.
+  std::vector<Stage> needed = {};
+};
+
 /// The stages that have read the files of other stages. Its methods block on disk I/O.
 class ReadingStages {
  public:
@@ -53,16 +77,20 @@ class ReadingStages {
 
   [[nodiscard]] Result<> add(const model::Task& task);
 
-  /// Returns `first`, and then the stages that read its files, directly or not. A stage that was
-  /// repaired under a new id has the id under which it was submitted.
-  [[nodiscard]] Result<std::vector<Stage>> from(const Stage& first);
+  /// Returns the pipeline that begins at `first`, without the stages that have been deleted.
+  [[nodiscard]] Result<Pipeline> from(const Stage& first);
 
   /// Returns the stage of a task or set as it was submitted, before any repair.
   [[nodiscard]] Result<Stage> submitted_stage(const model::WorkId& id);
 
  private:
+  using Edges = std::map<Stage, std::set<Stage>>;
+
+  [[nodiscard]] std::vector<Stage> reach(const Stage& first, const Edges& edges) const;
+
   const Views& views_;
-  std::map<Stage, std::set<Stage>> readers_;
+  Edges readers_;
+  Edges needs_;
   std::unordered_map<model::WorkId, Stage> stages_;  // Caches `submitted_stage`.
 };
 

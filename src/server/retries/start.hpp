@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -38,6 +39,7 @@ struct RetryReport {
   std::uint64_t with_old_files = 0;
   std::uint64_t further_states = 0;
   std::optional<TaskId> further_task = {};
+  std::optional<std::string> warning = {};
 };
 
 template <class Visitor>
@@ -59,13 +61,17 @@ void describe(Visitor& visit, const RetryReport& r) {
          .empty = Empty::left_out});
   visit(r.further_task,
         {.name = "further_task_id", .help = "One such attempt.", .empty = Empty::left_out});
+  visit(r.warning, {.name = "warning",
+                    .help = "Says that the body is not JSON, so that this was a plain retry.",
+                    .empty = Empty::left_out});
 }
 
 inline constexpr FieldSpec kRetryReportField{
     .name = "retry",
     .help =
-        "Only in the response to a retry with options, or with tasks that keep old files or "
-        "pass over a state. Releases before 0.5.0 ignore the options, and leave this out.",
+        "Only in the response to a retry with options or a malformed body, or with tasks that keep "
+        "old files or pass over a state. Releases before 0.5.0 ignore the options, and leave this "
+        "out.",
     .empty = Empty::left_out,
     .schema = "RetryReport"};
 

@@ -19,10 +19,6 @@ Result<SetPtr> CancelSet::run(Transaction& transaction) const {
   return transaction.scheduler.cancel_set(transaction.now, id);
 }
 
-Result<SetPtr> ReopenSet::run(Transaction& transaction) const {
-  return transaction.scheduler.reopen_set(transaction.now, id);
-}
-
 Result<SetPtr> GetSet::run(Transaction& transaction) const {
   SetPtr set = transaction.scheduler.find_set(id);
   if (!set) return not_found("set");

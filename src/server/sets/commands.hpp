@@ -20,13 +20,6 @@ struct CancelSet {
   [[nodiscard]] Result<model::SetPtr> run(Transaction& transaction) const;
 };
 
-/// Allows the tasks of a set to be retried, even if the set was cancelled.
-struct ReopenSet {
-  model::SetId id;
-
-  [[nodiscard]] Result<model::SetPtr> run(Transaction& transaction) const;
-};
-
 /// Yields the current record of a set. Changes nothing.
 struct GetSet {
   model::SetId id;

@@ -251,6 +251,88 @@ def test_a_repair_displaces_nothing_from_a_full_store(start_daemon: Any, start_n
     eventually(lambda: len(job.api.items("tasks")) <= 6, "newer work displaces the pipeline")
 
 
+def test_other_work_displaces_no_stage_during_a_repair(start_daemon: Any, start_node: Any) -> None:
+    job = Job(start_daemon(args=["--retain-ended-tasks", "8"]), start_node)
+    first, second, third = three_stages(job, b"false")
+    path = f"sets/{first}/retry/dependents"
+    cursor = job.step(path)["next_cursor"]
+    job.daemon.restart()
+    others = [tasks.completed(job.api, modules.printing("new"))["task_id"] for _ in range(12)]
+    eventually(lambda: job.api.get(f"tasks/{others[0]}").status == 404, "retention")
+    stages = job.repair(path, cursor)["repair"]["stages"]
+    assert [(stage["id"], stage["changed"]) for stage in stages] == [
+        (first, 1), (second, 1), (third, 1)]
+
+
+def test_a_repair_keeps_the_stage_that_a_false_failure_cancelled(
+    start_daemon: Any, start_node: Any
+) -> None:
+    job = Job(start_daemon(args=["--retain-ended-tasks", "6"]), start_node)
+    first = job.sweep(1, modules.writing("x"), limits=KEPT)
+    second = job.sweep(1, modules.reading("in/0/x"), files=[{"path": "in", "from": first}])
+    job.answer(b"", "trap")
+    catch(job.liar)
+    path = f"sets/{first}/retry/dependents"
+    cursor = job.step(path)["next_cursor"]
+    job.add_sound_node()
+    others = [tasks.completed(job.api, modules.printing("new"))["task_id"] for _ in range(10)]
+    eventually(lambda: job.api.get(f"tasks/{others[0]}").status == 404, "retention")
+    job.repair(path, cursor)
+    assert job.ended(second)["status"] == "completed"
+
+
+def test_a_repair_that_will_not_fit_warns_first_and_leaves_time_to_collect(
+    start_daemon: Any, start_node: Any
+) -> None:
+    job = Job(start_daemon(args=["--retain-ended-tasks", "6"]), start_node)
+    set_id = job.sweep(4, modules.printing("true"), "cancel")
+    job.answer(b"", "trap")
+    catch(job.liar)
+    path = f"sets/{set_id}/retry"
+    warned = ok(job.api.post(f"{path}?warn_first=true", json={"suspect": True}))
+    assert "7 tasks, but the coordinator keeps only 6" in warned["repair"]["warning"]
+    assert not warned.get("repairing")
+    job.add_sound_node()
+    assert "warning" not in job.repair(path, warned["next_cursor"])["repair"]
+    assert job.ended(set_id)["status"] == "completed"
+    job.daemon.restart()
+    tasks.completed(job.api, modules.printing("new"))
+    assert job.outputs(set_id) == [b"true"] * 4
+
+
+def test_a_reader_that_was_waiting_when_the_repair_began_is_found(job: Job) -> None:
+    first = job.sweep(1, modules.writing("x"), limits=KEPT)
+    job.answer(b"done", x=b"false")
+    catch(job.liar)
+    gate = ok(job.api.post("sets", json={"tasks": 1}), 201)["set_id"]
+    reader = job.sweep(1, modules.reading("in/0/x"), after=[gate], after_failure="run",
+                       files=[{"path": "in", "from": first}])
+    ok(job.daemon.admin.post("nodes/liar/drain"))
+    job.sweep(1_100, modules.printing("newer"), after=[gate])  # These fill a page of the search.
+    path = f"sets/{first}/retry/dependents"
+    cursor = job.step(path)["next_cursor"]
+    ok(job.api.post(f"sets/{gate}/cancel"))
+    job.add_sound_node()
+    job.ended(reader)
+    stages = job.repair(path, cursor)["repair"]["stages"]
+    assert [stage["id"] for stage in stages] == [first, reader]
+    assert job.outputs(reader) == [b"aaaaa"]
+
+
+def test_a_malformed_body_makes_a_plain_retry_with_a_warning(
+    job: Job, sweep: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # These requests are meant to differ from the OpenAPI document.
+    monkeypatch.setattr(job.api.document, "check_request", lambda *_: None)
+    failed = job.rows(sweep)[2]["task_id"]
+    for path, status in [(f"tasks/{failed}/retry", 201), (f"sets/{sweep}/retry", 200),
+                         (f"sets/{sweep}/retry/dependents", 200)]:
+        response = ok(job.api.send("POST", path, "text/plain", b'{"suspect": true'), status)
+        assert "not JSON" in response["retry"]["warning"] and "repair" not in response
+    blank = job.api.send("POST", f"tasks/{failed}/retry", "text/plain", b"\n")
+    assert "retry" not in ok(blank, 201)
+
+
 def test_a_confirmed_source_clears_its_readers(job: Job) -> None:
     first, _, third = three_stages(job, b"aaaaa")
     assert job.task(third)["suspect_inputs"]

@@ -88,6 +88,17 @@ TEST_F(Expiry, CountsATaskAndItsRepairAsOne) {
   EXPECT_EQ(expire({.surplus = 2}), Ids{oldest});
 }
 
+TEST_F(Expiry, CountsRepairsAgainOnlyWhenTheyHaveChanged) {
+  const TaskId suspect = end(make(1), 1);
+  const TaskId repair = end(make(2), 2);
+  EXPECT_EQ(queue_.scan({.surplus = 1}).value().uncounted, 0U);
+  store::Batch batch;
+  note_repair(batch, suspect, repair);
+  ASSERT_TRUE(backend_.commit(batch));
+  EXPECT_EQ(queue_.scan({.surplus = 1}).value().uncounted, 0U);
+  EXPECT_EQ(queue_.scan({.surplus = 1, .has_changed_repairs = true}).value().uncounted, 1U);
+}
+
 TEST_F(Expiry, YieldsManyTasksInOrderOfEndingWithOneScanForEachBatch) {
   std::vector<std::pair<std::int64_t, TaskId>> all;
   for (std::int64_t made = 1; made <= 12'000; ++made) {

@@ -165,6 +165,11 @@ Result<> check_store_settings(const Settings& settings) {
   return check_content_settings(settings);
 }
 
+std::optional<std::uint64_t> retained_tasks(const Settings& settings) {
+  if (settings.retain_ended_tasks == 0) return std::nullopt;
+  return settings.retain_ended_tasks;
+}
+
 }  // namespace
 
 Result<http::ServerOptions> server_options(const Settings& settings) {
@@ -239,7 +244,7 @@ Result<server::Options> coordinator_options(const Settings& settings) {
   if (settings.retain_ended_days > 0) {
     options.keep.ended_for = std::chrono::days(settings.retain_ended_days);
   }
-  if (settings.retain_ended_tasks > 0) options.keep.ended_tasks = settings.retain_ended_tasks;
+  options.keep.ended_tasks = retained_tasks(settings);
   options.keep_events = settings.retain_events;
   options.webhooks.max_pending = settings.webhook_queue;
   options.webhooks.retry_delay = Duration(settings.webhook_retry_ms);
@@ -311,7 +316,8 @@ rest::Limits api_limits(const Settings& settings) {
           .blob_bytes = settings.max_blob_mb << 20,
           .scratch_bytes = settings.max_scratch_mb << 20,
           .fl_model_bytes = settings.max_fl_model_mb << 20,
-          .proving_key_bytes = settings.max_proving_key_mb << 20};
+          .proving_key_bytes = settings.max_proving_key_mb << 20,
+          .retained_tasks = retained_tasks(settings)};
 }
 
 std::uint32_t io_threads(const Settings& settings) {

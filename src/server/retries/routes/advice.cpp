@@ -8,8 +8,8 @@
 #include "rest/authorization.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
+#include "retries/steps/search.hpp"
 #include "sets/routes/sets.hpp"
-#include "steps.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/try.hpp"
 
@@ -34,7 +34,7 @@ Async<Handled> respond_with_advice(State& api, const std::string& owner, RetryAd
                                    bool completes) {
   if (completes && !advice.retries.empty()) {
     server::StoppedStages stopped(api.views);
-    VCP_CO_TRY(co_await find_stopped_stages(api, owner, stopped));
+    VCP_CO_TRY(co_await server::find_stopped_stages(api, owner, stopped));
     server::AdvisedRetry& last = advice.retries.back();
     last.dependents = std::ranges::any_of(stopped.dependents_of(last.stage.id),
                                           &server::StoppedStage::needs_retry);

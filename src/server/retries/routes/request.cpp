@@ -4,11 +4,8 @@
 #include <algorithm>
 #include <array>
 
-#include "checkpoints/routes/options.hpp"
-#include "content/routes/content.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "retries/repair.hpp"
-#include "tasks/routes/proved_calls.hpp"
 #include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
@@ -84,7 +81,7 @@ Result<> check_chosen_causes(const std::vector<std::string>& causes) {
 }
 
 /// Refuses the options with which a repair would not be the same run.
-Result<> check_options_of_repair(const RetryOptions& options) {
+Result<> check_optionsof_repair(const RetryOptions& options) {
   const RetryOptions::Limits& limits = options.limits;
   const bool has_limits = limits.gas || limits.memory_mb || limits.output_bytes ||
                           limits.files_bytes || limits.scratch_bytes || limits.dev_null;
@@ -97,31 +94,35 @@ Result<> check_options_of_repair(const RetryOptions& options) {
 
 }  // namespace
 
-Result<RetryRequest> RetryRequest::read(std::string_view body) {
+Result<server::RetryRequest> read_retry_request(std::string_view body) {
   constexpr std::array kOptions{"resume",         "limits",  "requirements", "checkpoints",
                                 "checkpoint_gas", "suspect", "indexes",      "causes"};
   // Releases before 0.5.0 ignored the body, so some clients send the task's submission again.
   constexpr std::array kPrograms{"module_id", "module", "wasm_module", "circuit_id"};
-  RetryRequest request;
+  server::RetryRequest request;
   json::Document document;
   const auto given = document.parse(body);
+  if (!given && body.find_first_not_of(" \t\r\n") != std::string_view::npos) {
+    request.report->warning =
+        "the body was ignored, because it is not JSON: " + given.error().message;
+  }
   const auto is_given = [&given](std::string_view name) { return given->find(name).has_value(); };
   if (!given || !given->is(json::Kind::object) || std::ranges::none_of(kOptions, is_given) ||
       std::ranges::any_of(kPrograms, is_given)) {
     return request;
   }
-  VCP_TRY_ASSIGN(request.options_, protocol::read_message<RetryOptions>(*given));
-  request.has_options_ = true;
-  RetryOptions& options = request.options_;
+  VCP_TRY_ASSIGN(request.options, protocol::read_message<RetryOptions>(*given));
+  request.has_options = true;
+  RetryOptions& options = request.options;
   if (options.indexes) std::ranges::sort(*options.indexes);
   if (options.causes) VCP_TRY(check_chosen_causes(*options.causes));
-  if (options.suspect) VCP_TRY(check_options_of_repair(options));
+  if (options.suspect) VCP_TRY(check_optionsof_repair(options));
   return request;
 }
 
-Result<> RetryRequest::check_rows(const model::SetPtr& set) const {
-  const auto& indexes = options_.indexes;
-  if (!set && (indexes || options_.causes)) {
+Result<> check_chosen_rows(const RetryOptions& options, const model::SetPtr& set) {
+  const auto& indexes = options.indexes;
+  if (!set && (indexes || options.causes)) {
     return fail_field(indexes ? "/indexes" : "/causes", "only the retry of a set can choose rows");
   }
   if (!indexes || indexes->empty() || indexes->back() < set->submitted) return {};
@@ -129,56 +130,17 @@ Result<> RetryRequest::check_rows(const model::SetPtr& set) const {
                     "the set has no task with index " + std::to_string(indexes->back()));
 }
 
-const server::RetryReport* RetryRequest::report() const {
-  const bool warns = report_->with_old_files > 0 || !report_->started_over.empty();
-  return has_options_ || warns ? report_.get() : nullptr;
+const server::RetryReport* report_to_show(const server::RetryRequest& asked) {
+  const server::RetryReport& report = *asked.report;
+  const bool warns = report.with_old_files > 0 || !report.started_over.empty() || report.warning;
+  return asked.has_options || warns ? &report : nullptr;
 }
 
-std::string RetryRequest::with_report(std::string task) const {
-  if (report() != nullptr) {
-    task.insert(task.size() - 1, R"(,"retry":)" + protocol::to_json(*report_, Empty::written));
+std::string with_retry_report(std::string task, const server::RetryRequest& asked) {
+  if (const server::RetryReport* const report = report_to_show(asked)) {
+    task.insert(task.size() - 1, R"(,"retry":)" + protocol::to_json(*report, Empty::written));
   }
   return task;
-}
-
-Async<Result<server::RetryTask>> RetryRequest::prepare(State& api, const http::Principal& who,
-                                                       model::TaskPtr ended,
-                                                       server::RetryScope scope) const {
-  VCP_CO_TRY_ASSIGN(auto spec, server::plan_retry(api.views, *ended, options_, scope));
-  if (has_options_) VCP_CO_TRY(check_changed_limits(spec));
-  VCP_CO_TRY_ASSIGN(auto submit, co_await prepare_again(api, who, std::move(spec)));
-  server::RetryTask retry{
-      .ended = ended, .submit = std::move(submit), .start = server::RetryStart(report_)};
-  const auto choose = [&]() -> Result<bool> {
-    VCP_TRY(retry.start.choose(api.views, api.contents, ended, options_.resume, retry.submit.spec));
-    return true;
-  };
-  if (ended->stretches) {
-    VCP_CO_TRY(co_await api.coordinator.durable(ended->commit));
-    VCP_CO_TRY(co_await api.pools.quick.run(choose));
-  } else {
-    VCP_CO_TRY(choose());  // There is nothing to read.
-  }
-  co_return retry;
-}
-
-Async<Result<server::SubmitTask>> prepare_again(State& api, http::Principal who,
-                                                model::TaskSpec spec) {
-  who.owner = spec.owner;
-  Submission again;
-  again.keeps_private = spec.is_private();
-  again.salt = given_salt(spec);
-  again.spec = without_call(std::move(spec));
-  model::Payload& input = again.spec.input;
-  if (input.content && api.views.blobs.find(who.owner, *input.content)) {
-    again.input_blob = *input.content;
-  } else if (input.content) {
-    VCP_CO_TRY_ASSIGN(auto bytes, co_await read_payload(api, input));
-    input.bytes = std::move(bytes);
-    input.content.reset();
-  }
-  if (auto prepared = prepare_now(api, who, again)) co_return std::move(*prepared);
-  co_return co_await prepare(api, who, std::move(again));
 }
 
 void define_retry_schemas(Endpoints& endpoints) {

@@ -4,10 +4,11 @@
 #include <optional>
 #include <utility>
 
+#include "gateway.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"
-#include "sets/routes/sets.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -15,11 +16,6 @@ namespace vcp::rest {
 using http::Principal;
 
 namespace {
-
-constexpr std::size_t kStagesPage = 1'000;
-
-/// Enough commit cycles to cancel two sets of the greatest size.
-constexpr int kMaxCancellingCycles = 2'000;
 
 /// Renders the same response whatever the command yields.
 struct FixedRenderer {
@@ -43,28 +39,21 @@ Async<Handled> store_response(State& api, const Principal& who,
   co_return created_response(std::move(created), "");
 }
 
-/// Visits the tasks from the newest one back to `oldest` at least.
-Async<Result<>> for_each_task(State& api, const server::TaskFilter& filter, model::WorkId oldest,
-                              const RowVisitor& visit) {
-  std::optional<TaskId> before;
-  const auto read_page = [&]() -> Result<bool> {
-    VCP_TRY_ASSIGN(const auto page, api.views.tasks.list(filter, before, kStagesPage));
-    for (const model::TaskPtr& task : page.tasks) VCP_TRY(visit(task));
-    before = page.next;
-    return true;
-  };
-  do {
-    VCP_CO_TRY(co_await api.pools.slow.run(read_page));
-  } while (before && before->bytes > oldest.bytes);
-  co_return Result<>();
+Result<server::RetryProgress> read_retry_progress(const Query& query, Time now) {
+  VCP_TRY_ASSIGN(const bool may_pause, query.get(kPartialRetry));
+  VCP_TRY_ASSIGN(const auto cursor, query.get(kRetryCursor));
+  server::RetryProgress progress(now, may_pause);
+  if (cursor && !progress.continue_at(*cursor)) return bad_cursor("is not a cursor from a retry");
+  return progress;
 }
 
 }  // namespace
 
-Async<Handled> handle_retry_step(State& api, http::Request& request, Query query,
+Async<Handled> handle_retry_step(RetryState& api, http::Request& request, Query query,
                                  TakeRetryStep take) {
-  VCP_CO_TRY_ASSIGN(const auto progress, RetryProgress::read(query, api.now()));
-  VCP_CO_TRY_ASSIGN(auto asked, RetryRequest::read(request.body));
+  VCP_CO_TRY_ASSIGN(const auto progress, read_retry_progress(query, api.now()));
+  VCP_CO_TRY_ASSIGN(const bool warns_first, query.get(kWarnFirst));
+  VCP_CO_TRY_ASSIGN(auto asked, read_retry_request(request.body));
   const Principal& who = request.principal;
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   std::optional<InFlightKeys::Hold> key;
@@ -75,37 +64,19 @@ Async<Handled> handle_retry_step(State& api, http::Request& request, Query query
     Handled earlier = co_await store_response(api, who, idempotency_key, std::string());
     if (earlier || earlier.error().code != Code::not_found) co_return earlier;
   }
-  RetryStep step{.request = request, .asked = std::move(asked), .progress = progress};
-  VCP_CO_TRY_ASSIGN(auto body, co_await take(api, step));
-  if (!step.is_last) co_return json_response(std::move(body));
+  ClientGateway gateway(api, who);
+  server::RetryStep step{.core = api,
+                         .gateway = gateway,
+                         .searches = api.searches,
+                         .asked = std::move(asked),
+                         .progress = progress,
+                         .retained_tasks = api.limits.retained_tasks,
+                         .warns_first = warns_first};
+  VCP_CO_TRY_ASSIGN(auto body, co_await take(api, request, step));
+  if (step.progress.is_paused()) co_return json_response(std::move(body));
   co_return co_await store_response(api, who, idempotency_key, std::move(body));
 }
 
-Async<Result<>> await_cancellations(State& api) {
-  const server::IsCancelling command{};
-  for (int cycle = 0; cycle < kMaxCancellingCycles; ++cycle) {
-    VCP_CO_TRY_ASSIGN(const bool is_busy, co_await api.coordinator.send(command));
-    if (!is_busy) break;
-  }
-  co_return Result<>();
-}
-
-Async<Result<>> find_stopped_stages(State& api, const std::string& owner,
-                                    server::StoppedStages& stopped) {
-  const server::TaskFilter cancelled{.owner = owner, .status = model::TaskStatus::cancelled};
-  const RowVisitor add = [&](const model::TaskPtr& task) { return stopped.add(*task); };
-  const model::WorkId oldest;
-  co_return co_await for_each_task(api, cancelled, oldest, add);
-}
-
-Async<Result<std::vector<server::Stage>>> find_reading_stages(State& api, const std::string& owner,
-                                                              server::Stage first) {
-  server::ReadingStages stages(api.views);
-  const server::TaskFilter owned{.owner = owner};
-  const RowVisitor add = [&](const model::TaskPtr& task) { return stages.add(*task); };
-  VCP_CO_TRY_ASSIGN(const auto submitted, stages.submitted_stage(first.id));
-  VCP_CO_TRY(co_await for_each_task(api, owned, submitted.id, add));
-  co_return stages.from(first);
-}
+std::string next_cursor_of(const server::RetryStep& step) { return to_hex(step.progress.cursor()); }
 
 }  // namespace vcp::rest

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "gateway.hpp"
 #include "request.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"
+#include "retries/steps/task.hpp"
 #include "tasks/routes/render.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/try.hpp"
@@ -11,15 +13,17 @@
 namespace vcp::rest {
 
 using http::Request;
+using server::RetryRequest;
 
 namespace {
 
 Async<Result<server::RetryTask>> prepare_named_retry(State& api, const Request& request,
                                                      const RetryRequest& asked) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
-  VCP_CO_TRY(asked.check_rows(nullptr));
+  VCP_CO_TRY(check_chosen_rows(asked.options, nullptr));
   const server::RetryScope alone;
-  co_return co_await asked.prepare(api, request.principal, task, alone);
+  ClientGateway gateway(api, request.principal);
+  co_return co_await server::prepare_retry(api, gateway, asked, task, alone);
 }
 
 struct RetryRenderer {
@@ -27,7 +31,7 @@ struct RetryRenderer {
 
   server::StoredResponse operator()(const model::TaskPtr& task) const {
     server::StoredResponse response = render_new_task(task);
-    response.body = asked.with_report(std::move(response.body));
+    response.body = with_retry_report(std::move(response.body), asked);
     return response;
   }
 };
@@ -40,12 +44,12 @@ Async<void> add_reused_output(State& api, const RetryRequest& asked,
   const Result<> durable = co_await api.coordinator.durable((*task)->commit);
   if (!durable) co_return;
   auto shown = co_await render_with_output(api, *task);
-  if (shown) response.body = asked.with_report(std::move(*shown));
+  if (shown) response.body = with_retry_report(std::move(*shown), asked);
 }
 
 Async<Handled> retry_task(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  VCP_CO_TRY_ASSIGN(const auto asked, RetryRequest::read(request.body));
+  VCP_CO_TRY_ASSIGN(const auto asked, read_retry_request(request.body));
   auto prepared = co_await prepare_named_retry(api, request, asked);
   const RetryRenderer render{asked};
   VCP_CO_TRY_ASSIGN(auto created,

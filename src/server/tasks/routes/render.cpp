@@ -309,7 +309,7 @@ void describe(Visitor& visit, const TaskResponse& r) {
                                                   .help = "Only for a task with checkpoints.",
                                                   .empty = Empty::left_out,
                                                   .schema = "TaskCheckpoints"});
-  // This only enters the schema; RetryRequest::with_report writes it.
+  // This only enters the schema; `with_retry_report` writes it.
   visit(static_cast<const server::RetryReport*>(nullptr), server::kRetryReportField);
 }
 

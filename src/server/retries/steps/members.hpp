@@ -3,13 +3,10 @@
 
 #include <cstdint>
 
-#include "cursor.hpp"
-#include "request.hpp"
-#include "rest/state.hpp"
-#include "vcp/http/principal.hpp"
+#include "step.hpp"
 #include "vcp/model/set.hpp"
 
-namespace vcp::rest {
+namespace vcp::server {
 
 /// The ways in which a set is retried. All but `plain` make the new tasks wait for the latest
 /// attempts of their predecessors.
@@ -26,10 +23,12 @@ enum class SetRetry : std::uint8_t {
   return kind == SetRetry::dependent_stage || kind == SetRetry::dependent_of_repair;
 }
 
-/// Resubmits the failed and cancelled tasks of a set, one page per commit. The caller must hold the
-/// set; see `hold_set`. After a failure, `progress` says where to continue.
-[[nodiscard]] Async<Result<>> retry_members(State& api, const http::Principal& who, model::SetId id,
-                                            SetRetry kind, const RetryRequest& asked,
-                                            RetryProgress& progress);
+/// Resubmits the failed and cancelled tasks of a set as `asked`, one page per commit. The caller
+/// must hold the set. After a failure, `progress` says where to continue.
+[[nodiscard]] Async<Result<>> retry_members(const RetryStep& step, model::SetId id, SetRetry kind,
+                                            const RetryRequest& asked, RetryProgress& progress);
 
-}  // namespace vcp::rest
+/// Takes a step of the retry of a set without its dependents.
+[[nodiscard]] Async<Result<>> retry_set_alone(RetryStep& step, model::SetId id);
+
+}  // namespace vcp::server

@@ -3,25 +3,22 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
-#include "rest/pagination.hpp"
+#include "vcp/base/result.hpp"
 #include "vcp/model/task.hpp"
 
-namespace vcp::rest {
-
-inline constexpr Parameter kPartialRetry{
-    "partial", param::Flag{.fallback = false},
-    "Whether to respond with `next_cursor` instead of an error if the owner reaches its limit of "
-    "pending tasks."};
-inline constexpr Parameter kRetryCursor{"cursor", Cursor{},
-                                        "Continues the retry that returned this `next_cursor`."};
+namespace vcp::server {
 
 /// The progress of a retry that may need several requests, because its owner has a limit on
 /// pending tasks, or because it is a repair. The client holds it between the requests, as a cursor.
 class RetryProgress {
  public:
-  /// Reads kPartialRetry and kRetryCursor. Without a cursor, the retry begins at `now`.
-  [[nodiscard]] static Result<RetryProgress> read(const Query& query, Time now);
+  /// Begins a retry. One that `may_pause` does not fail at the limit on pending tasks.
+  explicit RetryProgress(Time now, bool may_pause = false) : began_(now), may_pause_(may_pause) {}
+
+  /// Continues the retry that returned this cursor instead. Returns false if it is not a cursor.
+  [[nodiscard]] bool continue_at(std::string_view cursor);
 
   [[nodiscard]] bool is_continued() const { return is_continued_; }
   [[nodiscard]] Time began() const { return began_; }
@@ -51,14 +48,20 @@ class RetryProgress {
     index_ = index;
   }
 
+  /// Notes that the retry needs another step.
+  void pause() { is_paused_ = true; }
+  [[nodiscard]] bool is_paused() const { return is_paused_; }
+
+  /// Returns the cursor with which the client continues, or "" if the retry is not paused.
   [[nodiscard]] std::string cursor() const;
 
  private:
   Time began_;
   model::SetId set_ = {};
   std::uint32_t index_ = 0;
+  bool may_pause_;
   bool is_continued_ = false;
-  bool may_pause_ = false;
+  bool is_paused_ = false;
 };
 
-}  // namespace vcp::rest
+}  // namespace vcp::server
