@@ -16,7 +16,9 @@ add_executable(
   promises/steps.cpp
   promises/trust.cpp
   promises/waiting.cpp
-  retrier.cpp
+  retries/gateway.cpp
+  retries/repair_promises.cpp
+  retries/retrier.cpp
   server.cpp
   site/shared_site.cpp
   site/sharer.cpp

@@ -59,6 +59,10 @@ enum class Path : std::uint8_t {
   task_retried,
   row_retried,
   task_resumed,
+  restart_continued,
+  stopped_stage_found,
+  repair_checked,
+  files_renewed,
   result_confirmed,
   result_changed,
 };
@@ -111,6 +115,10 @@ inline constexpr auto kPathNames = std::to_array<std::string_view>({
     "tasks retried",
     "rows retried in their sets",
     "tasks resumed",
+    "repairs that met an unfinished restart of a set",
+    "repairs that found cancelled stages",
+    "repeated repairs checked",
+    "repairs that read new files",
     "results that a repair confirmed",
     "results that a repair changed",
 });

@@ -6,19 +6,25 @@
 namespace vcp::sim {
 namespace {
 
+model::WrittenFiles one_file(std::string path, const std::string& text) {
+  model::WrittenFiles written;
+  written.files.list.push_back({.path = std::move(path),
+                                .content = 0,
+                                .offset = 0,
+                                .size = text.size(),
+                                .sha256 = sha256(text)});
+  written.files.contents.push_back({.bytes = text, .content = {}, .size = text.size()});
+  written.sha256 = written.files.sha256();
+  return written;
+}
+
 /// Programs that are run in segments want up to four, and count them in a file.
 void end_segment(const model::TaskSpec& spec, scheduler::Report& report) {
   const model::TaskFile* before = spec.files ? spec.files->find("state/count") : nullptr;
   const std::uint64_t count = (before ? before->size : 0) + 1;
   const bool goes_on = count <= sha256(spec.input.bytes).bytes[1] % 4U;
   if (goes_on && spec.may_continue()) report.result.exit_code = model::kNextSegment;
-  model::WrittenFiles written;
-  const std::string text(count, 'x');
-  written.files.list.push_back(
-      {.path = "count", .content = 0, .offset = 0, .size = count, .sha256 = sha256(text)});
-  written.files.contents.push_back({.bytes = text, .content = {}, .size = count});
-  written.sha256 = written.files.sha256();
-  report.result.written = std::move(written);
+  report.result.written = one_file("count", std::string(count, 'x'));
   report.result.segment = model::Segment{.clock_ns = spec.segment->clock_ns + count};
 }
 
@@ -57,9 +63,15 @@ scheduler::Report successful_run(const model::Task& task, std::uint32_t rank) {
   scheduler::Report report;
   report.task = task.id;
   report.rank = rank;
-  if (task.spec->segments) end_segment(*task.spec, report);
-  return with_output(std::move(report),
-                     "truth of " + task.spec->input.bytes + "/" + std::to_string(rank));
+  const model::TaskSpec& spec = *task.spec;
+  std::string output = "truth of " + spec.input.bytes + "/" + std::to_string(rank);
+  if (spec.segments) {
+    end_segment(spec, report);
+  } else if (spec.keeps_files()) {
+    report.result.written = model::WrittenFiles();
+    if (spec.files) output += " and " + spec.files->sha256().to_string();
+  }
+  return with_output(std::move(report), std::move(output));
 }
 
 scheduler::Report run_program(const model::Task& task, std::uint32_t rank, Engine engine) {
@@ -77,6 +89,9 @@ scheduler::Report failed_with(const scheduler::Report& run, RunStatus outcome) {
 }
 
 scheduler::Report with_output(scheduler::Report report, std::string output) {
+  // The file repeats the output, so that a lie reaches the tasks that read it.
+  if (report.result.written && !report.result.segment)
+    report.result.written = one_file("out", output);
   report.result.output_sha256 = sha256(output);
   report.result.output.size = output.size();
   report.result.output.bytes = std::move(output);

@@ -126,6 +126,10 @@ TaskSpec Submitter::make_spec(std::string key) const {
                               .on_failure = random.below(2) == 0 ? model::AfterFailure::cancel
                                                                  : model::AfterFailure::run};
   }
+  if (tastes_.files) spec.limits.files_bytes = 1'000;
+  if (tastes_.files && !spec.after->work.empty()) {
+    spec.borrowed = std::vector{model::BorrowedFiles{"in", spec.after->work.front(), ""}};
+  }
   if (tastes_.runs > 0 && !spec.reuse && !spec.set && spec.requirements.min_nodes == 1 &&
       stage_.chance(tastes_.runs)) {
     spec.segments = 3;
@@ -209,7 +213,7 @@ void Submitter::begin_set() {
   if (set_) cancel_set(*set_);
   set_.reset();
   model::SetSpec spec{.owner = owner_, .name = {}, .tasks = kTasksPerSet, .copies = tastes_.copies};
-  if (stage_.random.below(2) == 0) spec.on_failure = model::OnFailure::cancel;
+  if (tastes_.files || stage_.random.below(2) == 0) spec.on_failure = model::OnFailure::cancel;
   const Network::Request<model::SetPtr> request{.operation = sending(server::CreateSet{spec})};
   stage_.network.call<model::SetPtr>(request, kMaxSilence,
                                      [this](const Result<model::SetPtr>& set) {
@@ -217,7 +221,17 @@ void Submitter::begin_set() {
                                        remember({(*set)->id.bytes});
                                        if (stopped_ || set_) return cancel_set((*set)->id);
                                        set_ = (*set)->id;
+                                       if (tastes_.files) fill_set();
                                      });
+}
+
+/// Submits all rows at once, so that a failure finds some to cancel.
+void Submitter::fill_set() {
+  for (std::uint32_t index = 0; index < kTasksPerSet; ++index) {
+    TaskSpec spec = make_spec(set_->to_string() + "/" + std::to_string(index));
+    spec.set = model::SetPosition{.set = *set_};
+    submit(spec, kMaxSubmissions);
+  }
 }
 
 /// Until there is an answer.

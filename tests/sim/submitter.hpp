@@ -27,7 +27,19 @@ struct Tastes {
   double repeats = 0;      ///< tasks with one of a few inputs, which accept an earlier result
   bool copies = false;     ///< its sets, and its other tasks as one group, get copies
   bool is_flood = false;
+  bool files = false;  ///< its tasks write a file, and successors read those of their predecessors
   Duration pause{2'000};  ///< between two tasks, at most
+
+  /// Asks for the work in which repairs have most to do: unverified stages that pass files on.
+  void prefer_pipelines() {
+    files = true;
+    sets = 0.2;  // Most rows are submitted together with their set.
+    rechecks = 0.2;
+    automatic = picky = 0;
+    successors = 0.4;
+    quorums /= 4;
+    gangs = repeats = 0;
+  }
 };
 
 /// An owner's program: submits tasks, each under a key of its own, again if there is no answer;
@@ -51,6 +63,7 @@ class Submitter {
   void cancel(const TaskId& id);
   void delete_module();
   void begin_set();
+  void fill_set();
   void cancel_set(const model::SetId& id);
   void remember(const model::WorkId& id);
 

@@ -6,7 +6,7 @@
 #include "jobs/model.hpp"
 #include "nodes/commands.hpp"
 #include "program.hpp"
-#include "retrier.hpp"
+#include "sim/retries/retrier.hpp"
 #include "stretches/stretch_promises.hpp"
 #include "vcp/model/protocol/node.hpp"
 #include "vcp/model/protocol/prefetch.hpp"
@@ -65,6 +65,7 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.tastes.repeats = random.below(2) == 0 ? up_to(0.7) : 0;
   made.tastes.runs = seed % 3 == 2 ? 0.3 : 0;
   made.retries = !made.webhooks;  // The promises of webhooks expect a set to end only once.
+  if (seed % 3 == 0) made.tastes.prefer_pipelines();
   made.ephemeral = seed % 5 < 2;
   made.mixed = seed % 8 == 5;
   if (made.mixed) made.tastes.sized = 0.5;
@@ -232,6 +233,8 @@ class World {
                                  always_so,   at_random,    in_league,     in_league,
                                  of_failures, of_overflows, of_exit_codes, of_gas};
       character.lies = kLies[random_.below(kLies.size())];
+      if (scenario_.tastes.files && number % 2 == 0)
+        character.lies = of_failures;  // They stop sets.
       character.how_often = character.lies == Character::Lies::never ? 0 : random_.uniform();
       if (random_.below(2) == 0) character.engine = kEngines[random_.below(kEngines.size())];
       character.forges = random_.below(3) == 0;
@@ -355,6 +358,8 @@ class World {
                      0) {
       return schedule_.after(Duration(1'000), [this] { look_for_end(); });
     }
+    if (retrier_.repeat_repairs())
+      return schedule_.after(Duration(200), [this] { look_for_end(); });
     promises_.check_records();
     if (std::exchange(looked_twice_, true)) {
       job_promises_.check_files(server->parts());  // This also finds states that were not removed.
@@ -383,7 +388,7 @@ class World {
   const Stage stage_{schedule_, random_, network_, promises_, stretch_promises_};
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Submitter>> submitters_;
-  Retrier retrier_{stage_};
+  Retrier retrier_{stage_, [this] { site_->fail(); }};
   std::optional<JobClients> job_clients_;
   std::optional<Receivers> receivers_;
   bool calm_ = false;

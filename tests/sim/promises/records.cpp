@@ -145,6 +145,7 @@ void Promises::check_records() {
       const bool has_result = task.status == TaskStatus::completed && !task.wants_next();
       require(!has_result || is_wholly_rechecked(task) || end_of(task) == end_of(*stored(old->of)),
               task, " gave another result than the old one without the coordinator's run");
+      if (!task.spec->after->work.empty()) reach(Path::files_renewed);
       if (replaces_result(task))
         reach(changes_result(task) ? Path::result_changed : Path::result_confirmed);
     }

@@ -89,7 +89,7 @@ bool Promises::waits_for_others(const Task& task) const {
 }
 
 bool Promises::waits_needlessly(const Task& task) const {
-  if (waits_for_others(task)) return false;
+  if (waits_for_others(task) || task.spec->borrowed) return false;
   if (task.status != TaskStatus::pending || backs_off(task)) return false;
   const std::string& owner = task.spec->owner;
   // A task that awaits its drawn node keeps its place in the quota.

@@ -337,7 +337,8 @@ void StretchPromises::check_receipts(const server::Assembly& parts) {
                       *task, " has a receipt that says more than was checked: ", issued.receipt);
   }
   for_each_task(parts.services.views.store, Table::finished, [&](const Task& task) {
-    if (task.status != model::TaskStatus::completed || task.spec->segments) return;
+    const bool has_links = task.spec->segments || !task.spec->lineage->sources.empty();
+    if (task.status != model::TaskStatus::completed || has_links) return;
     const server::IssuedReceipt issued = receipts.find(task.id).value().value();
     const std::string evidence = receipts.with_evidence(issued, *receipts.published()).value();
     const auto report = log::check_receipt(evidence, policy, {}, no_links);
