@@ -85,7 +85,9 @@ function askToRepair(work) {
     text: "Suspect tasks run again with the same random numbers. A different result replaces the old one only if the coordinator's own run confirms it.",
     fields: [
       mayStayInSet
-        ? checkbox("Also repair later stages, which may have read a changed result", "dependents")
+        ? checkbox("Also repair later stages, which may have read a changed result", "dependents", {
+            checked: true,
+          })
         : note("The repair starts where the doubt begins, and covers all later stages."),
       numberInput("Time limit in seconds", "seconds", { required: false }, "Empty keeps it."),
     ],

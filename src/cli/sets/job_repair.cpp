@@ -43,7 +43,7 @@ Result<Doubt> doubt_at_end(Session& session, const std::vector<std::string>& set
 Result<bool> repair_once(Session& session, const Doubt& doubt, std::vector<std::string>& sets) {
   bool has_replaced = false;
   for (const RepairRequest& request : doubt.repairs) {
-    std::cerr << "vcp: running `" << plain_text(request.command()) << "`\n";
+    std::cerr << "vcp: running `" << plain_text(request.exact_command()) << "`\n";
     VCP_TRY_ASSIGN(const FinishedRepair finished, run_repair(session, request));
     has_replaced |= finished.report.changed + finished.report.unchanged > 0;
     for (const RepairedStage& stage : finished.report.stages) {

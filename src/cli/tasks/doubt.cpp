@@ -18,10 +18,11 @@ std::string remedy_for_task(Session& session, const TaskInfo& task) {
   for (const StageId& source : task.suspect_sources) doubt.add_repair({source, true});
   if (task.suspect_inputs) return doubt.remedy();
   if (!task.retry_id.empty()) return "task " + task.retry_id + " runs it again";
-  if (task.set_id.empty() || is_older_than(session, kReleaseWithRepairs).value_or(false)) {
+  if (is_older_than(session, kReleaseWithRepairs).value_or(false)) {
     return "`vcp tasks retry --suspect` runs it again";
   }
-  doubt.add_repair({.stage = {task.set_id, true}});
+  const bool is_row = !task.set_id.empty();
+  doubt.add_repair({.stage = {is_row ? task.set_id : task.task_id, is_row}, .dependents = true});
   return doubt.remedy();
 }
 

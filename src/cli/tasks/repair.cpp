@@ -11,6 +11,7 @@
 
 #include "api/print.hpp"
 #include "base/output/progress.hpp"
+#include "base/output/warning.hpp"
 #include "base/signal_callback.hpp"
 #include "retry_options.hpp"
 #include "stage.hpp"
@@ -50,14 +51,16 @@ Result<FinishedRepair> drive_repair(Session& session, const RepairRequest& reque
   auto shown_at = std::chrono::steady_clock::now();
   std::string cursor;
   for (auto pause = kFirstRepairPause;; pause = std::min(pause * 5 / 4, kLongestRepairPause)) {
-    auto response = session.post(route + query_of({{"partial", "true"}, {"cursor", cursor}}), body,
-                                 "application/json", kRetryTimeout);
+    const std::string query =
+        query_of({{"partial", "true"}, {"warn_first", "true"}, {"cursor", cursor}});
+    auto response = session.post(route + query, body, "application/json", kRetryTimeout);
     if (!response && !cursor.empty()) response.error().message += hint;
     VCP_TRY_ASSIGN(cursor, string_member(response, "next_cursor"));
     VCP_TRY_ASSIGN(auto step, parse_response<RetryResponse>(*response));
     if (!step.repair) {
       return fail(Code::conflict, "the coordinator ignored --suspect, and made a plain retry");
     }
+    if (!step.repair->warning.empty()) print_warning(plain_text(step.repair->warning));
     if (cursor.empty()) return FinishedRepair{std::move(*step.repair), std::move(*response)};
     wait_when_unreachable(session, "the repair continues, and vcp keeps waiting for it");
     const auto now = std::chrono::steady_clock::now();
@@ -97,6 +100,10 @@ void print_repair(const RepairReport& report) {
 }  // namespace
 
 std::string RepairRequest::command() const {
+  return RepairRequest{.stage = stage, .dependents = true}.exact_command();
+}
+
+std::string RepairRequest::exact_command() const {
   return retry_command_of(stage) + (dependents ? " --suspect --dependents" : " --suspect");
 }
 

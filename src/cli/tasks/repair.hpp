@@ -14,8 +14,12 @@ struct RepairRequest {
   StageId stage;
   bool dependents = false;  ///< whether to go on with the stages that read its files
 
-  /// Returns the command that makes this request.
+  /// Returns the command to advise. It always covers the later stages, because a client cannot tell
+  /// whether there are any, and they would keep what they computed from a wrong result.
   [[nodiscard]] std::string command() const;
+
+  /// Returns the command that makes just this request.
+  [[nodiscard]] std::string exact_command() const;
 };
 
 struct FinishedRepair {

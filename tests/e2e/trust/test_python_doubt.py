@@ -146,7 +146,9 @@ def test_a_job_warns_once_of_results_that_it_had_delivered(mesh: Mesh, play: Any
         assert play(*job) == [7, 7, 7]
         [message] = [str(it.message) for it in warned]
         assert "2 results are suspect" in message
-        assert len(eval(re.findall(r"mesh\.\w+\(\)", message)[0])) == 2
+        named = re.findall(r'mesh\.retry\("(\S+)", suspect=True, dependents=True\)', message)
+        assert sorted(named) == sorted(it.id for it in mesh.tasks(suspect=True))
+        assert "retry_suspect" not in message
         mesh.close()
     assert len(warned) == 1
 

@@ -97,6 +97,19 @@ def test_the_advised_call_repairs_a_table(
         mesh.receipt(task).verify()
 
 
+def test_as_an_error_the_warning_of_retention_stops_a_repair_before_it_begins(
+    daemon: Any, mesh: Mesh, liar: FakeNode
+) -> None:
+    id = mesh.sets.submit(ECHO, inputs=["a", "b", "c"], on_failure="cancel").id
+    ok(liar.result(liar.lease_one(), b"", "trap"))
+    catch(liar)
+    daemon.args += ["--retain-ended-tasks", "4"]
+    daemon.restart()
+    with pytest.raises(MeshWarning, match="retain_ended_tasks"):
+        mesh.sets.retry(id, suspect=True)
+    assert not ok(daemon.admin.get(f"sets/{id}")).get("repairing")
+
+
 def test_rows_that_were_delivered_before_the_catch_are_counted(
     mesh: Mesh, sweep: str, liar: FakeNode
 ) -> None:

@@ -167,6 +167,28 @@ def test_an_interrupted_repair_can_be_finished(mesh: FaultyMesh, sweep: str) -> 
     assert mesh.run("sets", "output", sweep) == (RIGHT, "")
 
 
+def test_a_repair_warns_if_retention_leaves_no_room(mesh: FaultyMesh) -> None:
+    set_id = mesh.sweep(modules.echo(), ROWS + 'on_failure = "cancel"')
+    mesh.answer("", status="trap")
+    mesh.dismiss()
+    mesh.daemon.args += ["--retain-ended-tasks", "4"]
+    mesh.daemon.restart()
+    mesh.add_honest_node()
+    output, said = mesh.run("sets", "output", set_id, "--repair")
+    assert output == RIGHT and "keeps only 4 (retain_ended_tasks)" in only_warning(said)
+
+
+def test_the_advice_on_a_task_repairs_only_that_one(mesh: FaultyMesh) -> None:
+    task, other = mesh.submit(modules.printing("true")), mesh.submit(modules.printing("true"))
+    mesh.answer("false", "false")
+    mesh.dismiss()
+    mesh.add_honest_node()
+    said = mesh.run("tasks", "output", task)[1]
+    assert advised(said) == [["tasks", "retry", task, "--suspect", "--dependents"]]
+    assert mesh.run("tasks", "output", mesh.follow(said)[0].strip()) == ("true", "")
+    assert "retry_id" not in ok(mesh.daemon.admin.get(f"tasks/{other}"))
+
+
 def test_a_refused_repair_fails_with_its_reason(mesh: FaultyMesh, sweep: str) -> None:
     mesh.run("modules", "rm", "p.wat")
     assert "module" in mesh.run("sets", "retry", sweep, "--suspect", status=1)[1]

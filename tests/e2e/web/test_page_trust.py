@@ -171,7 +171,7 @@ def test_a_pipeline_is_repaired_from_either_end(page: Page, start_node: Any, sta
         page.sees("1 suspect result.")
     page.click("Repair")
     if start == "first":
-        page.field("Also repair later stages").click()
+        assert page.field("Also repair later stages").is_selected()
     page.click("Start the repair")
     page.sees("3 results changed", "dialog")
     page.click(f"task {shown(admin, last)['repaired_as'][:18]}")

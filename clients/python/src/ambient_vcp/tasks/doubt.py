@@ -51,7 +51,8 @@ class Doubt:
         self._suspect = self._suspect_inputs = 0
         self._sources: dict[str, bool] = {}  # whether each is a set
         self.sets: dict[str, bool] = {}  # those with suspect rows, in the same form
-        self._has_other_tasks = False
+        self._tasks: dict[str, bool] = {}  # the suspect ones outside sets, in the same form
+        self._is_coordinator_old = False
         for info in filter(is_in_doubt, sets):
             self._suspect += info.get("suspect", 0)
             self._suspect_inputs += info.get("suspect_inputs", 0)
@@ -65,12 +66,13 @@ class Doubt:
         self._suspect_inputs += not task.get("suspect")
         if self._add_sources(task):
             return
-        # Only a coordinator that names levels can repair a set.
-        is_old = task["status"] == "completed" and "verification_level" not in task
-        if "set_id" in task and not is_old:
+        # Only a coordinator that names levels can repair.
+        if task["status"] == "completed" and "verification_level" not in task:
+            self._is_coordinator_old = True
+        elif "set_id" in task:
             self.sets[task["set_id"]] = True
         else:
-            self._has_other_tasks = True
+            self._tasks[task["task_id"]] = False
 
     def _add_sources(self, data: dict[str, Any]) -> bool:
         sources = data.get("suspect_sources", ())
@@ -91,7 +93,8 @@ class Doubt:
         return "; ".join(parts)
 
     def repairs(self) -> list[dict[str, Any]]:
-        """Returns the stages to repair. A repair of the sources reaches all later stages."""
+        """Returns the stages that `repair=True` repairs. A repair of the sources reaches all later
+        stages."""
         return [
             {"id": id, "is_set": is_set, "dependents": bool(self._sources)}
             for id, is_set in (self._sources or self.sets).items()
@@ -99,13 +102,18 @@ class Doubt:
 
     def warning(self, subject: str) -> str:
         """Returns the job's warning, or "" if nothing is in doubt."""
-        if not self:
-            return ""
-        options = "suspect=True, dependents=True" if self._sources else "suspect=True"
-        calls = [retry_call(stage, options) for stage in self.repairs()]
+        return f"{subject}: {self}. {self._remedy()}" if self else ""
+
+    def _remedy(self) -> str:
+        """Names the repairs of this job alone. They always cover the later stages, because a client
+        cannot tell whether there are any."""
+        if self._is_coordinator_old:
+            return "For new runs, call mesh.retry_suspect() or run `vcp tasks retry --suspect`"
+        calls = [
+            retry_call({"id": id, "is_set": is_set}, "suspect=True, dependents=True")
+            for id, is_set in (self._sources | self.sets | self._tasks).items()
+        ]
         if more := calls[NAMED_CALLS:]:
-            calls[NAMED_CALLS:] = [f"the same for {len(more)} more"]
-        remedy = f"To repair that, call {' and '.join(calls)}, and read the results again"
-        if self._has_other_tasks and not self._sources:
-            remedy = "For new runs, call mesh.retry_suspect() or run `vcp tasks retry --suspect`"
-        return f"{subject}: {self}. {remedy}"
+            where = ", which mesh.tasks(suspect=True) helps to find"
+            calls[NAMED_CALLS:] = [f"the same for {len(more)} more{where}"]
+        return f"To repair that, call {' and '.join(calls)}, and read the results again"

@@ -73,6 +73,8 @@ async def send_retry(api: Api, stage: dict[str, Any], options: dict[str, Any]) -
     # Older coordinators ignore the query.
     query = {"partial": "true"} if stage["is_set"] or options.get("dependents") else {}
     is_repair, reports = "suspect" in body, []
+    if is_repair:
+        query["warn_first"] = "true"
     pause = FIRST_PAUSE_SECONDS if is_repair else STEP_INTERVAL_SECONDS
     start, log_after = time.monotonic(), FIRST_LOG_SECONDS
     while True:
@@ -84,6 +86,9 @@ async def send_retry(api: Api, stage: dict[str, Any], options: dict[str, Any]) -
             raise MeshError("the coordinator ignored the options, and made a plain retry")
         if "retry" in response and not is_repair:
             reports.append(response["retry"])
+        if is_repair and "warning" in response["repair"]:
+            # As an error, this warning stops the repair before it has submitted anything.
+            warn(f"repair of {stage_name(stage)}: {response['repair']['warning']}")
         if "next_cursor" not in response:
             break
         if not is_repair and "cursor" not in query:
@@ -108,7 +113,7 @@ def _body_of(options: dict[str, Any], is_set: bool) -> dict[str, Any]:
     if not body.pop("dependents", False) and "suspect" in body and not is_set:
         raise TypeError(
             "for a task, suspect=True needs dependents=True; a plain retry runs only the task "
-            "again, and mesh.sets.retry(SET, suspect=True) repairs the rows of a set"
+            "again, and mesh.sets.retry with both options repairs the rows of a set"
         )
     if "time_limit" in body:
         limit = {"max_execution_time_sec": body.pop("time_limit")}
