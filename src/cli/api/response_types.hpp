@@ -328,8 +328,9 @@ struct RepairReport {
   std::uint64_t failed = 0;
   std::uint64_t left = 0;
   std::vector<RepairedStage> stages;
+  std::string warning;
   void describe(auto visit) { visit("running", running, "changed", changed, "unchanged", unchanged,
-    "failed", failed, "left", left, "stages", stages); }
+    "failed", failed, "left", left, "stages", stages, "warning", warning); }
 };
 
 struct RetryResponse {
