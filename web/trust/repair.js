@@ -15,18 +15,23 @@ const kLongestPauseMs = 1_000;
 /** @typedef {{repair?: Api.RepairReport, next_cursor?: string}} Step */
 
 /**
- * Repeats the request until the repair has ended or the user closes the dialog.
- * @type {(target: string, body: object, progress: import("../ui/dialogs.js").Progress) => Promise<Api.RepairReport>}
+ * Repeats the request until the repair has ended or the user closes the dialog. It stops at a
+ * warning before anything has begun, unless `warned` says that the user has seen it.
+ * @type {(target: string, body: object, progress: import("../ui/dialogs.js").Progress, warned: Set<string>) => Promise<Api.RepairReport>}
  */
-async function followRepair(target, body, { tell, signal }) {
+async function followRepair(target, body, { tell, signal }, warned) {
   let cursor;
   for (let pause = kFirstPauseMs; ; pause = Math.min(1.5 * pause, kLongestPauseMs)) {
     /** @type {Step} */
     const { repair, next_cursor: next } = await post(target, body, {
-      query: { partial: "true", cursor },
+      query: { partial: "true", warn_first: "true", cursor },
       signal,
     });
     if (!repair) throw new Error("A repair needs a coordinator of release 0.6.0 or later.");
+    if (repair.warning && next && !warned.has(target)) {
+      warned.add(target);
+      throw new Error(`Warning: ${repair.warning}. To go on anyway, start the repair again.`);
+    }
     if (!next) return repair;
     cursor = next;
     tell(
@@ -80,6 +85,8 @@ function askToRepair(work) {
   const sources = work.suspect_sources ?? [];
   const starts = sources.length > 0 ? sources : [{ id: idOf(work), is_set: isSet(work) }];
   const mayStayInSet = isSet(work) && sources.length === 0;
+  /** @type {Set<string>} */
+  const warned = new Set();
   ask({
     title: `Repair ${nameOf(work)}`,
     text: "Suspect tasks run again with the same random numbers. A different result replaces the old one only if the coordinator's own run confirms it.",
@@ -103,7 +110,7 @@ function askToRepair(work) {
       for (const start of starts) {
         const target = `${path(start.is_set ? "sets" : "tasks", start.id)}/${route}`;
         try {
-          reports.push(await followRepair(target, body, progress));
+          reports.push(await followRepair(target, body, progress, warned));
         } catch (error) {
           if (reports.length === 0) throw error;
           const stopped = ["The repair stopped at ", stageLink(start), `: ${messageOf(error)}`];

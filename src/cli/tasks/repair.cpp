@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "api/print.hpp"
+#include "api/release.hpp"
 #include "base/output/progress.hpp"
 #include "base/output/warning.hpp"
 #include "base/signal_callback.hpp"
@@ -47,12 +48,13 @@ Result<FinishedRepair> drive_repair(Session& session, const RepairRequest& reque
       [text = hint + '\n'] { (void)!::write(STDERR_FILENO, text.data(), text.size()); });
   const std::string route =
       retry_route_of(request.stage) + (request.dependents ? "/dependents" : "");
+  VCP_TRY_ASSIGN(const bool cannot_warn, is_older_than(session, kReleaseWithRepairWarnings));
   Progress progress;
   auto shown_at = std::chrono::steady_clock::now();
   std::string cursor;
   for (auto pause = kFirstRepairPause;; pause = std::min(pause * 5 / 4, kLongestRepairPause)) {
     const std::string query =
-        query_of({{"partial", "true"}, {"warn_first", "true"}, {"cursor", cursor}});
+        query_of({{"partial", "true"}, {"warn_first", cannot_warn ? "" : "true"}, {"cursor", cursor}});
     auto response = session.post(route + query, body, "application/json", kRetryTimeout);
     if (!response && !cursor.empty()) response.error().message += hint;
     VCP_TRY_ASSIGN(cursor, string_member(response, "next_cursor"));

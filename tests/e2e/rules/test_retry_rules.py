@@ -295,6 +295,15 @@ def test_nothing_is_sent_that_a_coordinator_would_ignore(
     assert not needed or f"release {needed}" in user.said
 
 
+@pytest.mark.parametrize("version, knows", [("0.6.0", False), ("0.7.0", True)])
+def test_a_repair_asks_for_a_warning_only_where_that_is_not_refused(
+    user: User, api: Any, pretend: Any, version: str, knows: bool
+) -> None:
+    id, meter = start_set(api, "fine"), pretend(version)
+    user.retry("sets", id, "--suspect", suspect=True)
+    assert meter.asked(b"POST ") and bool(meter.asked(b"warn_first")) == knows
+
+
 @pytest.mark.parametrize("kind", ["tasks", "sets"])
 def test_nothing_is_promised_for_an_old_coordinator(
     user: User, api: Any, pretend: Any, kind: str

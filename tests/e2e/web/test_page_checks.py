@@ -66,6 +66,29 @@ def test_a_difference_leads_to_its_row_and_to_the_repair(page: Page, start_node:
     page.sees("1 result changed", "dialog")
 
 
+def test_a_repair_that_will_not_fit_begins_only_at_the_second_request(
+    driver: Any, start_daemon: Any, start_node: Any
+) -> None:
+    small = Page(driver, start_daemon(args=["--retain-ended-tasks", "6"]))
+    small.sign_in(small.server.admin_token)
+    small.sees("Newest tasks")
+    liar, admin = FakeNode(small.server, "liar"), small.server.admin
+    id = ok(admin.post("sets", json={"tasks": 4, "on_failure": "cancel"}), 201)["set_id"]
+    module = tasks.upload(admin, modules.printing("true"))
+    for _ in range(4):
+        tasks.submit(admin, module, set_id=id)
+    ok(liar.result(liar.lease_one(), b"", "trap"))
+    ok(admin.post("nodes/liar/distrust"))
+    small.open(f"sets/{id}")
+    small.click("Repair")
+    small.click("Start the repair")
+    small.sees("the coordinator keeps only 6", "dialog")
+    assert not ok(admin.get(f"sets/{id}")).get("repairing")
+    start_node(small.server)
+    small.click("Start the repair")
+    small.sees("1 result changed", "dialog")
+
+
 def test_a_task_that_is_open_shows_what_its_check_finds(page: Page) -> None:
     task = answer(FakeNode(page.server, "liar"), modules.printing("true"), b"false")
     page.open(f"tasks/{task}")

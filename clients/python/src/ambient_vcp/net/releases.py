@@ -12,11 +12,15 @@ from ..base.errors import ApiError, MeshError
 from .transport import Api
 
 
+async def is_older_than(api: Api, release: str) -> bool:
+    version = (await api.request("GET", "/health")).json()["version"]
+    return _numbers(version) < _numbers(release)
+
+
 async def require_release(api: Api, release: str, start: str, end: str = "") -> None:
     """Raises MeshError if the coordinator is older than `release`. `start` and `end` enclose the
     message, which begins with words such as "a summary needs"."""
-    version = (await api.request("GET", "/health")).json()["version"]
-    if _numbers(version) < _numbers(release):
+    if await is_older_than(api, release):
         raise MeshError(f"{start} a coordinator of release {release} or later{end}")
 
 

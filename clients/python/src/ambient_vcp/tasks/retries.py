@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..base.errors import MeshError, logger, warn
-from ..net.releases import require_release
+from ..net.releases import is_older_than, require_release
 from ..net.transport import Api, once
 
 RETRY_SECONDS = 3600  # Retrying a set of a million tasks takes several minutes.
@@ -73,7 +73,7 @@ async def send_retry(api: Api, stage: dict[str, Any], options: dict[str, Any]) -
     # Older coordinators ignore the query.
     query = {"partial": "true"} if stage["is_set"] or options.get("dependents") else {}
     is_repair, reports = "suspect" in body, []
-    if is_repair:
+    if is_repair and not await is_older_than(api, "0.7.0"):
         query["warn_first"] = "true"
     pause = FIRST_PAUSE_SECONDS if is_repair else STEP_INTERVAL_SECONDS
     start, log_after = time.monotonic(), FIRST_LOG_SECONDS
