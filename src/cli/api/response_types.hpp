@@ -150,6 +150,22 @@ struct TaskOrigin {
     }
 };
 
+struct AskedVerification {
+  std::string mode;
+  std::uint64_t agree = 0;
+  bool referee = false;
+  std::optional<double> probability;
+  void describe(auto visit) { visit("mode", mode, "agree", agree, "referee", referee, "probability",
+    probability); }
+};
+
+struct TaskAssurance {
+  AskedVerification verification;
+  bool quorum_not_drawn = false;
+  void describe(auto visit) { visit("verification", verification, "quorum_not_drawn",
+    quorum_not_drawn); }
+};
+
 struct TaskPage {
   std::optional<std::vector<TaskInfo>> items;
   std::string next_cursor;
@@ -242,13 +258,15 @@ struct TaskExplanation {
   std::string waiting_for;
   std::string explanation;
   std::uint64_t nodes_total = 0;
+  std::uint64_t nodes_eligible = 0;
   std::optional<std::vector<ExplainedConstraint>> constraints;
   std::optional<std::vector<std::string>> preparing;
   std::optional<std::uint64_t> nodes_missing;
   std::optional<std::uint64_t> advised_checkpoint_gas;
   void describe(auto visit) { visit("waiting_for", waiting_for, "explanation", explanation,
-    "nodes_total", nodes_total, "constraints", constraints, "preparing", preparing, "nodes_missing",
-    nodes_missing, "advised_checkpoint_gas", advised_checkpoint_gas); }
+    "nodes_total", nodes_total, "nodes_eligible", nodes_eligible, "constraints", constraints,
+    "preparing", preparing, "nodes_missing", nodes_missing, "advised_checkpoint_gas",
+    advised_checkpoint_gas); }
 };
 
 struct ProblemInfo {
@@ -475,11 +493,12 @@ struct NodeCapabilities {
 };
 
 struct NodeSummary {
+  std::string owner;
   NodeCapabilities capabilities;
   std::uint64_t threads = 0;
   Members<std::string> labels;
-  void describe(auto visit) { visit("capabilities", capabilities, "threads", threads, "labels",
-    labels); }
+  void describe(auto visit) { visit("owner", owner, "capabilities", capabilities, "threads",
+    threads, "labels", labels); }
 };
 
 struct DemandGroup {
@@ -497,6 +516,13 @@ struct DemandInfo {
   std::vector<DemandGroup> groups;
   void describe(auto visit) { visit("threads", threads, "waiting_threads", waiting_threads,
     "min_nodes", min_nodes, "groups", groups); }
+};
+
+struct ReportedLimits {
+  std::optional<std::uint64_t> max_blob_bytes;
+  std::optional<std::uint64_t> max_scratch_bytes;
+  void describe(auto visit) { visit("max_blob_bytes", max_blob_bytes, "max_scratch_bytes",
+    max_scratch_bytes); }
 };
 
 }  // namespace vcp::cli

@@ -118,6 +118,7 @@ template Result<RoundInfo> parse_response(std::string_view);
 template Result<DeletionCounts> parse_response(std::string_view);
 template Result<NodeSummary> parse_response(std::string_view);
 template Result<DemandInfo> parse_response(std::string_view);
+template Result<ReportedLimits> parse_response(std::string_view);
 
 Result<std::string> string_member(const Result<std::string>& response, std::string_view name) {
   VCP_TRY(response);

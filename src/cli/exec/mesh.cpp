@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "cancellation.hpp"
+#include "released_words.hpp"
 #include "tasks/waiting.hpp"
-#include "vcp/base/text/number.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 
@@ -20,14 +20,13 @@ constexpr std::uint32_t kDefaultOutageSeconds = 300;
 constexpr std::chrono::minutes kQuietWait{10};
 
 /// Lowers a size to the server's limit if the error refuses that field, and returns whether it did.
-/// No route reports the limits, but each refusal has its own as its only number.
 bool lower_to_limit(const Error& error, std::string_view pointer,
+                    std::optional<std::uint64_t> limit_bytes,
                     std::optional<std::uint64_t>& size_mb) {
   const auto field = std::ranges::find(error.fields, pointer, &FieldError::pointer);
   if (field == error.fields.end()) return false;
-  const std::string_view text = field->detail;
-  const std::size_t start = std::min(text.find_first_of("0123456789"), text.size());
-  const std::uint64_t limit_mb = leading_number(text.substr(start)).value_or(0) >> 20;
+  if (!limit_bytes) limit_bytes = limit_in_older_refusal(field->detail);
+  const std::uint64_t limit_mb = limit_bytes.value_or(0) >> 20;
   if (limit_mb == 0 || limit_mb >= size_mb) return false;
   size_mb = limit_mb;
   return true;
@@ -39,6 +38,7 @@ Result<Mesh> Mesh::connect(const client::SessionOptions& connection, const WaitO
   Mesh mesh;
   mesh.connection_ = connection;
   VCP_TRY_ASSIGN(mesh.session_, Session::open(connection));
+  mesh.limits_ = std::make_unique<ServerLimits>(mesh.session());
   apply_wait_options(mesh.session(), waiting);
   const auto list_nodes = [&mesh] { return mesh.session().list("/nodes?status=online", 2); };
   auto nodes = list_nodes();
@@ -86,8 +86,11 @@ Result<std::string> Mesh::submit(Request& request) const {
       std::this_thread::sleep_for(kUnattendedWait);
       continue;
     }
-    if (request.wants_out && lower_to_limit(error, "/limits/files_bytes", task.out_mb)) continue;
-    if (request.wants_scratch && lower_to_limit(error, "/limits/scratch_bytes", task.scratch_mb))
+    if (request.wants_out &&
+        lower_to_limit(error, "/limits/files_bytes", limits().blob_bytes(), task.out_mb))
+      continue;
+    if (request.wants_scratch &&
+        lower_to_limit(error, "/limits/scratch_bytes", limits().scratch_bytes(), task.scratch_mb))
       continue;
     return std::unexpected(error);
   }

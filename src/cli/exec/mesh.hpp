@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/responses.hpp"
+#include "api/server_limits.hpp"
 #include "api/wait_options.hpp"
 #include "tasks/submission.hpp"
 
@@ -20,6 +21,7 @@ class Mesh {
                                             const WaitOptions& waiting);
 
   [[nodiscard]] Session& session() const { return *session_; }
+  [[nodiscard]] ServerLimits& limits() const { return *limits_; }
 
   struct Request {
     Submission task;
@@ -43,6 +45,7 @@ class Mesh {
 
   client::SessionOptions connection_;
   std::unique_ptr<Session> session_;
+  std::unique_ptr<ServerLimits> limits_;
   bool has_several_nodes_ = false;
 };
 

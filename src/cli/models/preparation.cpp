@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "api/modules.hpp"
-#include "base/json/exact.hpp"
+#include "api/server_limits.hpp"
 #include "base/output/warning.hpp"
 #include "models/finding/layout.hpp"
 #include "tasks/task_files.hpp"
@@ -17,16 +17,6 @@ namespace vcp::cli {
 namespace {
 
 constexpr std::uint32_t kUncheckedPerTask = 32;
-
-/// Coordinators before release 0.5.0 do not tell their limit, so only an upload finds it.
-std::uint64_t fetch_max_blob_bytes(Session& session) {
-  const auto owners = session.list("/usage", 1);
-  if (!owners || owners->empty()) return UINT64_MAX;
-  json::Document document;
-  const auto usage = document.parse(owners->front());
-  const std::uint64_t most = usage ? integer_at(*usage, "max_blob_bytes") : 0;
-  return most > 0 ? most : UINT64_MAX;
-}
 
 /// Like fetch_weights(), but downloads nothing if the coordinator would refuse one of the files.
 Result<bool> fetch_sendable_weights(ModelFiles& model, const std::vector<std::string>& paths,
@@ -134,7 +124,7 @@ Result<PreparedModel> prepare_model(Session& session, const ModelRequest& reques
   PreparedModel prepared{.task = request.task,
                          .can_batch = can_plan,
                          .has_given_memory = request.task.memory_mb.has_value(),
-                         .max_blob_bytes = fetch_max_blob_bytes(session)};
+                         .max_blob_bytes = ServerLimits(session).blob_bytes().value_or(UINT64_MAX)};
   prepared.task.argv = inference_arguments(request, model);
   for (const auto& [path, size] : model.small) {
     VCP_TRY(send_model_file(session, path, model.folder / path, prepared));

@@ -39,6 +39,7 @@ struct UsageResponse {
   std::uint64_t active_tasks = 0;
   scheduler::OwnerPolicy policy = {};
   std::uint64_t max_blob_bytes = 0;
+  std::uint64_t max_scratch_bytes = 0;
 };
 
 template <class Visitor>
@@ -64,6 +65,8 @@ void describe(Visitor& visit, const UsageResponse& r) {
   quota(r.policy.max_running, "max_running");
   quota(r.policy.max_fl_jobs, "max_fl_jobs");
   visit(r.max_blob_bytes, {.name = "max_blob_bytes", .help = "The limit on the size of one blob."});
+  visit(r.max_scratch_bytes,
+        {.name = "max_scratch_bytes", .help = "The limit on the scratch space of one task."});
   const std::uint32_t max_priority = r.policy.max_priority;
   visit(max_priority < 9 ? &max_priority : nullptr,
         {.name = "max_priority",
@@ -106,7 +109,8 @@ Async<Handled> list_usage(State& api, http::Request& request, Query query) {
                                  .objects = views.count_objects(owner),
                                  .active_tasks = views.tasks.count_active(owner),
                                  .policy = views.policy(owner),
-                                 .max_blob_bytes = api.limits.blob_bytes};
+                                 .max_blob_bytes = api.limits.blob_bytes,
+                                 .max_scratch_bytes = api.limits.scratch_bytes};
     pager.add(protocol::to_json(response, Empty::written), owner);
   }
   VCP_CO_TRY(co_await api.coordinator.durable_now());
