@@ -34,6 +34,7 @@ Result<SandboxFiles> send_snapshot(Session& session, Snapshot& snapshot) {
     if (!content &&
         (content.error().code == Code::conflict || content.error().code == Code::too_large)) {
       entry.is_sent = false;
+      entry.failed_to_send = true;
       entry.obstacle = content.error().message;
       continue;
     }

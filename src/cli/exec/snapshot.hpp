@@ -24,9 +24,10 @@ struct Snapshot {
   struct Entry {
     std::string source;  ///< the local path, which differs from the key for --file NAME=PATH
     FileStamp stamp;
-    bool is_sent = false;       ///< For a folder, only its name is sent.
-    bool is_complete = false;   ///< All that this folder contained has an entry.
-    std::string obstacle = {};  ///< why a file that the guess included is not sent
+    bool is_sent = false;         ///< For a folder, only its name is sent.
+    bool is_complete = false;     ///< All that this folder contained has an entry.
+    std::string obstacle = {};    ///< why a file that the guess included is not sent
+    bool failed_to_send = false;  ///< It was chosen for sending, but reading or uploading failed.
   };
 
   PathRules rules;

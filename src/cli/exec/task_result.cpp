@@ -50,6 +50,7 @@ std::optional<std::string_view> take_archived(std::string_view& archive) {
 Result<TaskResult> download_result(Session& session, const TaskInfo& task,
                                    const std::string& folder, bool has_journal) {
   TaskResult result;
+  result.has_journal = has_journal;
   if (!has_journal && task.result->files.empty()) return result;
   VCP_TRY_ASSIGN(result.archive, download_archive(session, task.task_id));
   std::string_view rest = result.archive->bytes();

@@ -18,7 +18,8 @@ struct TaskResult {
   std::map<std::string, std::string_view> files;  ///< by absolute, normal path
   std::string_view output;
   std::string_view errors;
-  Journal journal;
+  bool has_journal = false;
+  Journal journal;  ///< empty unless `has_journal`
 };
 
 /// Downloads a task's files into an unnamed temporary file, and checks their hashes. `folder` is

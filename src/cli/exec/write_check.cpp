@@ -13,6 +13,11 @@ namespace {
 
 enum class Change : std::uint8_t { write, make_folder, remove };
 
+bool is_output_stream(const FileStamp& stamp) {
+  return stamp.is_same_file(FileStamp::of(STDOUT_FILENO)) ||
+         stamp.is_same_file(FileStamp::of(STDERR_FILENO));
+}
+
 /// Returns why nothing may be changed at a path, or "".
 std::string_view flaw_of_place(const std::string& path, const std::string& folder,
                                const TaskResult& result) {
@@ -37,9 +42,7 @@ std::string_view flaw_of_target(const std::string& path, const FileStamp& stamp,
   if (change == Change::remove && stamp.is_folder()) return {};
   if (!stamp.is_file()) return "it is not a regular file";
   if ((stamp.mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0) return "it is executable";
-  if (stamp.is_same_file(FileStamp::of(STDOUT_FILENO)) ||
-      stamp.is_same_file(FileStamp::of(STDERR_FILENO)))
-    return "an output stream is redirected to it";
+  if (is_output_stream(stamp)) return "an output stream is redirected to it";
   return {};
 }
 
@@ -75,6 +78,19 @@ void check_change(const Snapshot& snapshot, const TaskResult& result, const std:
   }
 }
 
+/// Returns the stamps of all files that a module without a journal may have read.
+std::multimap<std::string, FileStamp> stamps_of_all_inputs(const Snapshot& snapshot) {
+  std::multimap<std::string, FileStamp> stamps;
+  for (const auto& [path, entry] : snapshot.entries) {
+    // A call with --accept sends nothing, so it cannot tell which files would fail.
+    const bool was_chosen = entry.is_sent || entry.failed_to_send;
+    // In `tool a > a.out`, the shell changes a neighbour before every call.
+    if (was_chosen && entry.stamp.is_file() && !is_output_stream(entry.stamp))
+      stamps.emplace(path, entry.stamp);
+  }
+  return stamps;
+}
+
 }  // namespace
 
 WriteCheck check_writes(const Snapshot& snapshot, const TaskResult& result) {
@@ -107,6 +123,7 @@ std::vector<std::string> drop_temporary_files(const PathRules& rules, TaskResult
 std::multimap<std::string, FileStamp> stamps_that_matter(const Snapshot& snapshot,
                                                          const TaskResult& result) {
   std::multimap<std::string, FileStamp> stamps;
+  if (!result.has_journal) stamps = stamps_of_all_inputs(snapshot);
   for (const Access& access : result.journal.accesses) {
     const std::string path = path_in("/", access.path);
     const Snapshot::Entry* const entry = snapshot.find(path);

@@ -29,6 +29,7 @@ struct WriteCheck {
 [[nodiscard]] std::string fingerprint_of(const Snapshot& snapshot, const TaskResult& result);
 
 /// Returns the stamps of the inputs that the program used, and of its targets as they are now.
+/// Without a journal, every file that was sent counts as used.
 [[nodiscard]] std::multimap<std::string, FileStamp> stamps_that_matter(const Snapshot& snapshot,
                                                                        const TaskResult& result);
 
