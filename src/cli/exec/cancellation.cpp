@@ -6,16 +6,22 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 
 #include "base/output/warning.hpp"
 #include "vcp/base/check.hpp"
 
 namespace vcp::cli::exec {
+namespace {
+
+constexpr std::array kEndingSignals{SIGINT, SIGTERM, SIGHUP};
+
+}  // namespace
 
 BlockedSignals::BlockedSignals() {
   sigemptyset(&signals_);
-  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+  for (const int signal : kEndingSignals) {
     struct sigaction action{};
     ::sigaction(signal, nullptr, &action);
     if (action.sa_handler != SIG_IGN) sigaddset(&signals_, signal);
@@ -24,6 +30,14 @@ BlockedSignals::BlockedSignals() {
 }
 
 BlockedSignals::~BlockedSignals() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+
+bool BlockedSignals::has_pending() const {
+  sigset_t pending{};
+  ::sigpending(&pending);
+  return std::ranges::any_of(kEndingSignals, [&](int signal) {
+    return sigismember(&pending, signal) == 1 && sigismember(&signals_, signal) == 1;
+  });
+}
 
 CancelOnSignal::CancelOnSignal(client::SessionOptions connection)
     : connection_(std::move(connection)),

@@ -24,6 +24,9 @@ class BlockedSignals {
 
   [[nodiscard]] const sigset_t& signals() const { return signals_; }
 
+  /// Returns whether one of them has arrived, and will take effect at the end of this lifetime.
+  [[nodiscard]] bool has_pending() const;
+
  private:
   sigset_t signals_{};
   sigset_t before_{};

@@ -4,68 +4,40 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <deque>
 #include <filesystem>
 #include <ranges>
 
-#include "base/files/cache_directory.hpp"
 #include "base/files/folder_entry.hpp"
 #include "cancellation.hpp"
-#include "vcp/base/system/file.hpp"
+#include "replaced_files.hpp"
 #include "vcp/base/try.hpp"
 #include "write_check.hpp"
 
 namespace vcp::cli::exec {
 namespace {
 
-constexpr std::chrono::days kRecoveryPeriod{7};
-
 std::unexpected<Error> cannot_change(const std::string& path) {
   return fail(Code::io, path + ": " + std::generic_category().message(errno));
 }
 
-std::string date_of(std::chrono::system_clock::time_point moment) {
-  const std::time_t time = std::chrono::system_clock::to_time_t(moment);
-  std::tm parts{};
-  std::array<char, 32> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%F", ::gmtime_r(&time, &parts))};
-}
-
-Result<std::filesystem::path> recovery_folder() {
-  VCP_TRY_ASSIGN(const auto state, state_directory());
-  VCP_TRY(make_directory(state / "replaced"));
-  return state / "replaced";
-}
-
-/// Saves the files that a result replaces or deletes, and removes those that have expired.
-Result<> save_old_files(const TaskResult& result, const std::string& task_id) {
-  std::set<std::string> paths = result.journal.deleted;
-  for (const std::string& path : std::views::keys(result.files)) paths.insert(path);
-  std::erase_if(paths, [](const std::string& path) {
-    return !FileStamp::of(path).value_or(FileStamp()).is_file();
-  });
-  if (paths.empty()) return {};
-
-  VCP_TRY_ASSIGN(const auto folder, recovery_folder());
-  VCP_TRY_ASSIGN(const auto dates, names_in(folder));
-  const auto now = std::chrono::system_clock::now();
-  for (const std::string& date : dates) {
-    if (date < date_of(now - kRecoveryPeriod)) (void)remove_path(folder / date);
-  }
-  VCP_TRY(make_directory(folder / date_of(now)));
-  std::string own = folder / date_of(now) / (client::percent_encode(task_id) + "-XXXXXX");
-  if (::mkdtemp(own.data()) == nullptr) return cannot_change(own);
-  for (const std::string& path : paths) {
-    const std::string copy = own + path;
-    VCP_TRY(make_directory(parent_of(copy)));
-    std::error_code error;
-    if (::link(path.c_str(), copy.c_str()) != 0) std::filesystem::copy_file(path, copy, error);
-    if (error)
-      return fail(Code::io, "cannot save the old file as " + copy + ": " + error.message());
+/// Waits until no other call delivers files. A signal ends the wait, so that the caller can remove
+/// its staged files before the signal ends the process.
+Result<> wait_for_lock(const OwnedDescriptor& folder, const BlockedSignals& signals) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(10);
+  while (!lock_folder(folder, std::chrono::milliseconds(100))) {
+    if (signals.has_pending()) return fail(Code::conflict, "the delivery was interrupted");
+    if (std::chrono::steady_clock::now() > deadline)
+      return fail(Code::timed_out,
+                  "other calls of vcp exec have been delivering files for ten minutes");
   }
   return {};
+}
+
+std::set<std::string> paths_changed_by(const TaskResult& result) {
+  std::set<std::string> paths = result.journal.deleted;
+  for (const std::string& path : std::views::keys(result.files)) paths.insert(path);
+  return paths;
 }
 
 /// Keeps a private file private when it is renamed or compressed, since the sandbox has no modes.
@@ -163,14 +135,12 @@ Result<> apply_changes(const Snapshot& snapshot, const TaskResult& result,
 
   // If two jobs append to one file, the second must see that the first has replaced it.
   const OwnedDescriptor lock = open_named_folder(recovery_folder().value_or("."));
-  if (!lock_folder(lock, std::chrono::minutes(10)))
-    return fail(Code::timed_out,
-                "other calls of vcp exec have been delivering files for ten minutes");
+  VCP_TRY(wait_for_lock(lock, uninterrupted));
   const WriteCheck check = check_writes(snapshot, result);
   if (!check.forbidden.empty()) return fail(Code::conflict, *check.forbidden.begin());
   if (!check.changed.empty())
     return fail(Code::conflict, *check.changed.begin() + " changed during the run");
-  VCP_TRY(save_old_files(result, task_id));
+  VCP_TRY(save_old_files(paths_changed_by(result), task_id));
   return changes.commit(result.journal.deleted);
 }
 
