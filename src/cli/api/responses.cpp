@@ -99,6 +99,7 @@ template Result<TaskInfo> parse_response(std::string_view);
 template Result<PartialOutput> parse_response(std::string_view);
 template Result<TaskSettings> parse_response(std::string_view);
 template Result<TaskOrigin> parse_response(std::string_view);
+template Result<TaskAssurance> parse_response(std::string_view);
 template Result<TaskPage> parse_response(std::string_view);
 template Result<CancelledIds> parse_response(std::string_view);
 template Result<TaskExplanation> parse_response(std::string_view);

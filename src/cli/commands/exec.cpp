@@ -110,6 +110,10 @@ void declare_tool_options(CLI::App& verb, exec::Call& call) {
               "how the result is verified (default: refereed, or recheck with one node)");
   describe_as("--success-codes", "has no effect, because every exit code gets a receipt");
   describe_as("--running-clock", "has no effect, because the clock always runs");
+  describe_as("--seed",
+              "seed for the program's random numbers (default: random, or 0 with --reuse)");
+  describe_as("--memory-mb",
+              "memory limit in MiB (default: 256, and more if the program runs out of it)");
   describe_as("--out-mb", "MiB for the files and output that are delivered (default: up to 1024)");
   describe_as("--scratch-mb", "MiB that the program may write to files (default: up to 1024)");
   describe_as("--tag", "a tag to find the task by, as K=V; can be repeated, and VCP_TAG adds one");

@@ -171,7 +171,9 @@ class Execution {
   Result<TaskInfo> submit(Snapshot& snapshot, const std::optional<Content>& input) {
     Mesh::Request request{.task = call_.task, .module_id = module_.module_id};
     Submission& task = request.task;
-    if (!has_journal_ && input_.is_withheld() && !task.seed && !task.reuse) task.seed = trial_seed_;
+    // A trial with input and a run with more memory must get the first run's random numbers.
+    const bool may_repeat = !task.memory_mb || (!has_journal_ && input_.is_withheld());
+    if (may_repeat && !task.seed && !task.reuse) task.seed = shared_seed_;
     VCP_TRY(RunResolver(session_).resolve(task));
     VCP_TRY_ASSIGN(const SandboxFiles files,
                    has_journal_ ? lay_out_with_setup(session_, snapshot, input_, task)
@@ -263,7 +265,7 @@ class Execution {
   ModuleSummary module_;
   bool has_journal_;
   StandardInput input_;
-  std::uint64_t trial_seed_ = SystemRandom().below(std::uint64_t{1} << 53);
+  std::uint64_t shared_seed_ = SystemRandom().below(std::uint64_t{1} << 53);
 };
 
 /// Makes the file of --input the standard input, so that both are treated alike.

@@ -5,17 +5,20 @@
 #include <iostream>
 #include <thread>
 
+#include "base/shared_lists.hpp"
 #include "cancellation.hpp"
 #include "released_words.hpp"
 #include "tasks/waiting.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/task_spec.hpp"
 
 namespace vcp::cli::exec {
 namespace {
 
 constexpr std::uint64_t kDefaultScratchMb = 1'024;
 constexpr std::uint32_t kDefaultOutageSeconds = 300;
+constexpr unsigned kMaxRaises = 2;
 /// A task that only waits for its turn is mentioned after this time.
 constexpr std::chrono::minutes kQuietWait{10};
 
@@ -54,19 +57,73 @@ Result<Mesh> Mesh::connect(const client::SessionOptions& connection, const WaitO
 Result<TaskInfo> Mesh::run(Request request) {
   if (request.wants_out) request.task.out_mb = kDefaultOutMb;
   if (request.wants_scratch) request.task.scratch_mb = kDefaultScratchMb;
+  if (request.task.memory_mb) return run_in_best_mode(request);
+  VCP_TRY_ASSIGN(TaskInfo task,
+                 raised_ ? run_with_raised_memory(request, *raised_) : run_in_best_mode(request));
+  while (task.failure.reason == "out_of_memory" && raise_memory(request.task, task)) {
+    VCP_TRY_ASSIGN(task, run_with_raised_memory(request, *raised_));
+  }
+  return task;
+}
+
+Result<TaskInfo> Mesh::run_in_best_mode(Request& request) {
   const bool chooses_mode = request.task.verify.empty();
   while (true) {
     if (chooses_mode) request.task.verify = has_several_nodes_ ? "refereed" : "recheck";
-    CancelOnSignal cancellation(connection_);
-    VCP_TRY_ASSIGN(const std::string id, submit(request));
-    cancellation.set_task(id);
-    VCP_TRY_ASSIGN(TaskInfo task, wait_for(id, chooses_mode && has_several_nodes_));
-    if (has_ended(task)) return task;
+    VCP_TRY_ASSIGN(auto task, run_once(request, chooses_mode && has_several_nodes_));
+    if (task) return *std::move(task);
     // A node has left, or only one suits this task.
     has_several_nodes_ = false;
-    if (!session_->post("/tasks/" + id + "/cancel", {}, {})) return wait_for(id);
-    (void)session_->remove("/tasks/" + id);
   }
+}
+
+bool Mesh::raise_memory(const Submission& submission, const TaskInfo& failed) {
+  const unsigned count = raised_ ? raised_->count : 0;
+  if (count == kMaxRaises) return false;
+  const std::uint32_t memory_mb =
+      raised_ ? raised_->limit.memory_mb
+              : memory_mb_for(submission.module).value_or(model::Limits().memory_mb);
+  const auto more = find_more_memory(*session_, failed, memory_mb);
+  const std::string shortage =
+      "vcp: " + std::to_string(memory_mb) + " MiB of memory were not enough";
+  if (!more) {
+    std::cerr << shortage +
+                     ", but the task does not run again: " + plain_text(more.error().message) +
+                     '\n';
+    return false;
+  }
+  std::cerr << shortage + ", so the task runs again with --memory-mb " +
+                   std::to_string(more->memory_mb) + '\n';
+  raised_ = RaisedMemory{.limit = *more, .verify = submission.verify, .count = count + 1};
+  return true;
+}
+
+Result<TaskInfo> Mesh::run_with_raised_memory(Request& request, const RaisedMemory& raised) const {
+  request.task.memory_mb = raised.limit.memory_mb;
+  request.task.verify = raised.verify;
+  const std::string flag = "--memory-mb " + std::to_string(raised.limit.memory_mb);
+  VCP_TRY_ASSIGN(auto task, run_once(request, /*may_give_up=*/true));
+  if (!task)
+    return fail(Code::conflict,
+                "too few nodes suit the larger task; to wait for them, use " + flag);
+  if (!raised.limit.needs_draw) return *std::move(task);
+  // The mesh may have changed since the size was chosen, and only the scheduler knows for sure.
+  VCP_TRY_ASSIGN(const auto assurance, fetch<TaskAssurance>(*session_, "/tasks/" + task->task_id));
+  if (!assurance.quorum_not_drawn) return *std::move(task);
+  return fail(Code::conflict, "the quorum of the larger task " + task->task_id +
+                                  " was not drawn, so nothing was delivered; to allow that, use " +
+                                  flag);
+}
+
+Result<std::optional<TaskInfo>> Mesh::run_once(Request& request, bool may_give_up) const {
+  CancelOnSignal cancellation(connection_);
+  VCP_TRY_ASSIGN(const std::string id, submit(request));
+  cancellation.set_task(id);
+  VCP_TRY_ASSIGN(TaskInfo task, wait_for(id, may_give_up));
+  if (has_ended(task)) return task;
+  if (!session_->post("/tasks/" + id + "/cancel", {}, {})) return wait_for(id);
+  (void)session_->remove("/tasks/" + id);
+  return std::nullopt;
 }
 
 Result<std::string> Mesh::submit(Request& request) const {
