@@ -4,8 +4,8 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <deque>
 #include <filesystem>
+#include <map>
 #include <ranges>
 
 #include "base/files/folder_entry.hpp"
@@ -34,9 +34,11 @@ Result<> wait_for_lock(const OwnedDescriptor& folder, const BlockedSignals& sign
   return {};
 }
 
-std::set<std::string> paths_changed_by(const TaskResult& result) {
+std::set<std::string> paths_changed_by(const TaskResult& result, const WriteCheck& check) {
   std::set<std::string> paths = result.journal.deleted;
-  for (const std::string& path : std::views::keys(result.files)) paths.insert(path);
+  for (const std::string& path : std::views::keys(result.files)) {
+    if (!check.present.contains(path)) paths.insert(path);
+  }
   return paths;
 }
 
@@ -76,7 +78,7 @@ class StagedChanges {
     for (const auto& [path, bytes] : result.files) {
       auto entry = find(path, true);
       if (!entry) return cannot_change(path);
-      ReplacingFile& file = files_.emplace_back(*std::move(entry));
+      ReplacingFile& file = files_.try_emplace(path, *std::move(entry)).first->second;
       if (!file.create() || !file.write(bytes)) return cannot_change(path);
       written.push_back(&file);
     }
@@ -84,9 +86,10 @@ class StagedChanges {
     return {};
   }
 
-  Result<> commit(const std::set<std::string>& deleted) {
-    for (ReplacingFile& file : files_) {
-      if (!file.replace()) return cannot_change(file.entry().name);
+  /// Leaves the `present` files untouched, because a further job may be reading them already.
+  Result<> commit(const std::set<std::string>& deleted, const std::set<std::string>& present) {
+    for (auto& [path, file] : files_) {
+      if (!present.contains(path) && !file.replace()) return cannot_change(file.entry().name);
     }
     new_folders_.clear();
     // In descending order, a folder follows its contents.
@@ -113,7 +116,7 @@ class StagedChanges {
   }
 
   const PathRules& rules_;
-  std::deque<ReplacingFile> files_;
+  std::map<std::string, ReplacingFile> files_;
   std::vector<std::string> new_folders_;
 };
 
@@ -140,8 +143,8 @@ Result<> apply_changes(const Snapshot& snapshot, const TaskResult& result,
   if (!check.forbidden.empty()) return fail(Code::conflict, *check.forbidden.begin());
   if (!check.changed.empty())
     return fail(Code::conflict, *check.changed.begin() + " changed during the run");
-  VCP_TRY(save_old_files(paths_changed_by(result), task_id));
-  return changes.commit(result.journal.deleted);
+  VCP_TRY(save_old_files(paths_changed_by(result, check), task_id));
+  return changes.commit(result.journal.deleted, check.present);
 }
 
 }  // namespace vcp::cli::exec

@@ -3,9 +3,11 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <ranges>
 
 #include "vcp/base/hash.hpp"
+#include "vcp/base/system/file_hash.hpp"
 #include "vcp/base/text/shell_word.hpp"
 
 namespace vcp::cli::exec {
@@ -56,6 +58,23 @@ std::string_view flaw_of_deletion(const Snapshot& snapshot, const Journal& journ
   return {};
 }
 
+/// Returns whether the program emptied the file or renamed another to it, so that nothing which was
+/// there before could have remained. Without a journal, every file starts empty.
+bool was_written_anew(const TaskResult& result, const std::string& path) {
+  return !result.has_journal ||
+         std::ranges::any_of(result.journal.accesses, [&](const Access& access) {
+           return access.kind == Access::Kind::overwrote && path_in("/", access.path) == path;
+         });
+}
+
+/// Returns whether writing a file would leave it as it is. Two jobs that append the same line also
+/// have equal files, but a local run would keep both lines.
+bool is_already_written(const TaskResult& result, const std::string& path, const FileStamp& stamp) {
+  const std::string_view bytes = result.files.at(path);
+  return stamp.size == bytes.size() && was_written_anew(result, path) &&
+         hash_file(path) == sha256(bytes);
+}
+
 void check_change(const Snapshot& snapshot, const TaskResult& result, const std::string& path,
                   Change change, WriteCheck& check) {
   const PathRules& rules = snapshot.rules;
@@ -74,7 +93,9 @@ void check_change(const Snapshot& snapshot, const TaskResult& result, const std:
                                              : rules.may_write(path))) {
     check.unexpected.insert(path);
   } else if (change != Change::make_folder && now != before) {
-    check.changed.insert(path);
+    const bool is_present =
+        change == Change::write && !before && is_already_written(result, path, *now);
+    (is_present ? check.present : check.changed).insert(path);
   }
 }
 

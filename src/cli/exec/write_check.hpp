@@ -14,6 +14,7 @@ struct WriteCheck {
   std::set<std::string> forbidden;   ///< sentences about changes that no flag allows
   std::set<std::string> unexpected;  ///< paths that --writes would allow
   std::set<std::string> changed;     ///< targets that differ from the snapshot
+  std::set<std::string> present;     ///< new files that a parallel job has made with the same bytes
 };
 
 /// Checks a result's changes against the rules, and against what is on the disk now.
