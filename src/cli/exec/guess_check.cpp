@@ -34,7 +34,10 @@ class Comparison {
     const std::string path = path_in("/", access.path);
     if (describes_machine(path)) return;
     compare_detours(access.path);
-    if (const auto missed = missed_at(path)) {
+    if (is_lookup_of_user(access, path)) {
+      check_.warnings.insert("the program looked up a user in " + path +
+                             ", which was not sent, so it found none");
+    } else if (const auto missed = missed_at(path)) {
       // The rules for writing decide whether a file may be overwritten.
       if (access.kind != Access::Kind::overwrote || !missed->is_file()) report(path, *missed);
     } else if (access.kind == Access::Kind::listed || access.kind == Access::Kind::used_tree) {
@@ -48,6 +51,13 @@ class Comparison {
  private:
   [[nodiscard]] std::string word(const std::string& path) const {
     return shell_word(rules_.shown(path));
+  }
+
+  /// Returns whether the program missed the list of accounts, as getpwuid does. Programs expect
+  /// that to fail in containers, and the list should not reach the nodes. A named file is an input.
+  [[nodiscard]] bool is_lookup_of_user(const Access& access, const std::string& path) const {
+    return path == "/etc/passwd" && access.kind == Access::Kind::looked_at &&
+           !rules_.is_named_or_neighbour(path) && missed_at(path);
   }
 
   /// Returns the local file or folder that the sandbox lacked at a path, if any.
