@@ -4,6 +4,7 @@
 #include "command.hpp"
 #include "exec/call.hpp"
 #include "exec/install.hpp"
+#include "exec/piped_arguments.hpp"
 #include "tasks/advice.hpp"
 #include "tasks/scripts/packages.hpp"
 #include "tasks/task_files.hpp"
@@ -59,7 +60,8 @@ void take_local_variables(Submission& task) {
   }
 }
 
-Result<Exit> list_files_to_send(const exec::Call& call) {
+Result<Exit> list_files_to_send(exec::Call& call) {
+  VCP_TRY(exec::take_piped_arguments(call));
   VCP_TRY_ASSIGN(const auto snapshot, exec::take_snapshot(call.task.argv, call.paths));
   for (const auto& [path, entry] : snapshot.entries) {
     const std::string shown = plain_text(snapshot.rules.shown(entry.source));

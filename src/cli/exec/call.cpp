@@ -14,6 +14,7 @@
 #include "base/output/warning.hpp"
 #include "local_changes.hpp"
 #include "mesh.hpp"
+#include "piped_arguments.hpp"
 #include "sandbox_files.hpp"
 #include "tasks/advice.hpp"
 #include "tasks/doubt.hpp"
@@ -243,6 +244,7 @@ class Execution {
     if (!dropped.empty())
       print_warning("discarded as temporary, unless --writes names them: " + list_names(dropped));
     if (task.result->memory_refused) print_warning(kMemoryRefused);
+    warn_of_renamed_pipes(call_, result);
     warn_if_doubtful(session_, task);
     if (const auto written = write_streams(task, result); !written)
       return about(task, written.error());
@@ -279,9 +281,11 @@ Result<> redirect_input(const Submission& task) {
 
 }  // namespace
 
-Result<Exit> run_call(const client::SessionOptions& connection, const Call& call) {
+Result<Exit> run_call(const client::SessionOptions& connection, Call call) {
   VCP_TRY(redirect_input(call.task));
   VCP_TRY_ASSIGN(Mesh mesh, Mesh::connect(connection, call.waiting));
+  // This follows the connection, which starts --timeout.
+  VCP_TRY(take_piped_arguments(call));
   VCP_TRY_ASSIGN(ModuleSummary module, send_module(mesh.session(), call.task.module));
   return Execution(call, mesh, std::move(module)).run();
 }

@@ -22,9 +22,10 @@ struct Call {
   WaitOptions waiting;
   std::string accept;       ///< TASK or TASK@FINGERPRINT, whose result takes the place of a run
   std::string shell_words;  ///< all that follows `vcp exec` in a command that repeats this call
+  bool has_pipes = false;   ///< An argument named a pipe, whose content no later call can repeat.
 };
 
 /// Runs the tool on the mesh, delivers its result, and returns its exit code.
-[[nodiscard]] Result<Exit> run_call(const client::SessionOptions& connection, const Call& call);
+[[nodiscard]] Result<Exit> run_call(const client::SessionOptions& connection, Call call);
 
 }  // namespace vcp::cli::exec

@@ -184,7 +184,9 @@ Result<Snapshot> take_snapshot(const std::vector<std::string>& arguments,
   for (const std::string& path : snapshot.rules.named()) {
     // In the sandbox, this number may belong to a file that the program has opened itself.
     if (path.starts_with("/dev/fd/") && parse_number(path.substr(path.rfind('/') + 1)) > 2U)
-      return fail(Code::invalid, path + ": pipes and descriptors cannot be sent, so name a file");
+      return fail(
+          Code::invalid,
+          path + ": descriptors cannot be sent, except the pipes of <(...), so name a file");
   }
   Survey survey(snapshot, options.reads);
   for (const std::string& file : options.files) VCP_TRY(survey.add_declared(file));

@@ -59,7 +59,7 @@ bool approve(const Call& call, const Snapshot& snapshot, const TaskResult& resul
     advice =
         ", because a local run might give another answer. Nodes can read what you send, so add "
         "only what the program should need.";
-  } else if (!writes.forbidden.empty() || !writes.changed.empty()) {
+  } else if (!writes.forbidden.empty() || !writes.changed.empty() || call.has_pipes) {
     advice = ". To get its files in a folder of their own, run:\n  vcp tasks files " + task_id +
              " -o result-" + task_id;
   } else {
