@@ -60,7 +60,7 @@ void inherit_privacy(const Snapshot& snapshot, const TaskResult& result) {
 /// New files under temporary names, and their new folders. Without commit(), all of them go again.
 class StagedChanges {
  public:
-  explicit StagedChanges(const PathRules& rules) : rules_(rules) {}
+  explicit StagedChanges(const Snapshot& snapshot) : snapshot_(snapshot) {}
   StagedChanges(const StagedChanges&) = delete;
   StagedChanges& operator=(const StagedChanges&) = delete;
   ~StagedChanges() {
@@ -72,11 +72,11 @@ class StagedChanges {
 
   Result<> stage(const TaskResult& result) {
     for (const std::string& path : result.journal.made_folders) {
-      if (!find(path + "/.", true)) return cannot_change(path);
+      if (!find(snapshot_.place_of(path) + "/.", true)) return cannot_change(path);
     }
     std::vector<ReplacingFile*> written;
     for (const auto& [path, bytes] : result.files) {
-      auto entry = find(path, true);
+      auto entry = find(snapshot_.place_of(path), true);
       if (!entry) return cannot_change(path);
       ReplacingFile& file = files_.try_emplace(path, *std::move(entry)).first->second;
       if (!file.create() || !file.write(bytes)) return cannot_change(path);
@@ -104,7 +104,8 @@ class StagedChanges {
  private:
   /// Follows no link, even one that has appeared since the check.
   std::optional<FolderEntry> find(const std::string& path, bool makes_folders) {
-    const std::string start = is_below(path, rules_.folder()) ? with_slash(rules_.folder()) : "/";
+    const std::string& folder = snapshot_.rules.folder();
+    const std::string start = is_below(path, folder) ? with_slash(folder) : "/";
     const auto make = [&](const FolderEntry& entry, const std::string& relative) {
       if (!makes_folders) return false;
       if (::mkdirat(entry.folder.get(), entry.name.c_str(), ACCESSPERMS) != 0)
@@ -115,7 +116,7 @@ class StagedChanges {
     return FolderEntry::find(open_named_folder(start), path.substr(start.size()), make);
   }
 
-  const PathRules& rules_;
+  const Snapshot& snapshot_;
   std::map<std::string, ReplacingFile> files_;
   std::vector<std::string> new_folders_;
 };
@@ -133,7 +134,7 @@ Result<> apply_changes(const Snapshot& snapshot, const TaskResult& result,
   }
   inherit_privacy(snapshot, result);
   const BlockedSignals uninterrupted;
-  StagedChanges changes(snapshot.rules);
+  StagedChanges changes(snapshot);
   VCP_TRY(changes.stage(result));
 
   // If two jobs append to one file, the second must see that the first has replaced it.

@@ -112,6 +112,12 @@ bool PathRules::may_make_folder(const std::string& path) const {
   return may_write(path);
 }
 
+PathRules PathRules::without_names() const {
+  PathRules rules(folder_, {}, {});
+  rules.patterns_ = patterns_;
+  return rules;
+}
+
 std::string PathRules::shown(const std::string& path) const {
   if (path == folder_) return ".";
   return is_below(path, folder_) ? path.substr(with_slash(folder_).size()) : path;

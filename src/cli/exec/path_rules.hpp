@@ -49,6 +49,9 @@ class PathRules {
   /// Returns whether the path may be written, or leads to one that may.
   [[nodiscard]] bool may_make_folder(const std::string& path) const;
 
+  /// Returns the rules that remain without the arguments, and so follow from --writes alone.
+  [[nodiscard]] PathRules without_names() const;
+
   /// Returns the path as a user would type it in the working folder.
   [[nodiscard]] std::string shown(const std::string& path) const;
 

@@ -41,6 +41,20 @@ std::vector<std::string> paths_matching(const std::string& pattern) {
   return paths;
 }
 
+void resolve_linked_folders(Snapshot& snapshot) {
+  const std::string& folder = snapshot.rules.folder();
+  const std::string real_folder = real_path(folder);
+  for (const auto& [path, entry] : snapshot.entries) {
+    const bool leads_to_folder = path == folder || is_below(folder, path);
+    if (leads_to_folder || !entry.stamp.is_folder() || !is_link(path)) continue;
+    std::string real = real_path(path);
+    // The rules spell the working folder as the user does, which may be through a link too.
+    if (with_slash(real).starts_with(with_slash(real_folder)))
+      real = path_in(folder, "./" + real.substr(real_folder.size()));
+    if (!real.empty()) snapshot.linked_folders.emplace(path, std::move(real));
+  }
+}
+
 class Survey {
  public:
   Survey(Snapshot& snapshot, const std::vector<std::string>& reads)
@@ -177,6 +191,14 @@ bool Snapshot::is_sent(const std::string& path) const {
   return entry != nullptr && entry->is_sent;
 }
 
+std::string Snapshot::place_of(const std::string& path) const {
+  for (std::string above = parent_of(path); above != "/"; above = parent_of(above)) {
+    if (const auto link = linked_folders.find(above); link != linked_folders.end())
+      return path_in(link->second, path.substr(with_slash(above).size()));
+  }
+  return path;
+}
+
 Result<Snapshot> take_snapshot(const std::vector<std::string>& arguments,
                                const PathOptions& options) {
   VCP_TRY_ASSIGN(std::string folder, working_folder(arguments));
@@ -192,6 +214,7 @@ Result<Snapshot> take_snapshot(const std::vector<std::string>& arguments,
   for (const std::string& file : options.files) VCP_TRY(survey.add_declared(file));
   survey.add_named();
   for (const std::string& pattern : snapshot.rules.patterns()) survey.add_targets(pattern);
+  resolve_linked_folders(snapshot);
   return snapshot;
 }
 

@@ -33,9 +33,15 @@ struct Snapshot {
   PathRules rules;
   FileStamp::Moment taken_at = std::chrono::system_clock::now();
   std::map<std::string, Entry> entries = {};  ///< by the path that the program uses
+  /// The real places of the entries that are links to folders.
+  std::map<std::string, std::string> linked_folders = {};
 
   [[nodiscard]] const Entry* find(const std::string& path) const;
   [[nodiscard]] bool is_sent(const std::string& path) const;
+
+  /// Returns where a path really was when the call began, if it is behind a linked folder.
+  /// Returns any other path as it is.
+  [[nodiscard]] std::string place_of(const std::string& path) const;
 };
 
 [[nodiscard]] Result<Snapshot> take_snapshot(const std::vector<std::string>& arguments,

@@ -36,6 +36,28 @@ std::string_view flaw_of_place(const std::string& path, const std::string& folde
   return {};
 }
 
+bool allows_change(const PathRules& rules, const std::string& path, Change change) {
+  return change == Change::make_folder ? rules.may_make_folder(path) : rules.may_write(path);
+}
+
+/// Returns why nothing may be changed at a path behind a linked folder, or "". The user may not
+/// know where a link leads, so naming the path is not enough: --writes must match its real place
+/// too.
+std::string flaw_behind_link(const Snapshot& snapshot, const TaskResult& result,
+                             const std::string& path, Change change) {
+  const PathRules rules = snapshot.rules.without_names();
+  const std::string place = snapshot.place_of(path);
+  if (is_hidden(path, rules.folder())) return "it is hidden";
+  if (change == Change::remove) return "it is behind a link, where nothing is deleted";
+  if (const auto flaw = flaw_of_place(place, rules.folder(), result); !flaw.empty())
+    return "it leads to " + shell_word(rules.shown(place)) + ", and " + std::string(flaw);
+  if (real_path(path) != real_path(place)) return "it is behind a link that changed during the run";
+  if (allows_change(rules, path, change) && allows_change(rules, place, change)) return {};
+  return "it is behind a link; to allow that, add --writes " +
+         shell_word(literal_pattern(rules.shown(path))) + " --writes " +
+         shell_word(literal_pattern(rules.shown(place)));
+}
+
 /// Returns why an existing file or folder may not be changed in this way, or "".
 std::string_view flaw_of_target(const std::string& path, const FileStamp& stamp, Change change) {
   if (change == Change::make_folder) return stamp.is_folder() ? "" : "it is not a folder";
@@ -79,18 +101,19 @@ void check_change(const Snapshot& snapshot, const TaskResult& result, const std:
                   Change change, WriteCheck& check) {
   const PathRules& rules = snapshot.rules;
   const auto now = FileStamp::of(path);
-  std::string_view flaw = flaw_of_place(path, rules.folder(), result);
+  const std::string place = snapshot.place_of(path);
+  std::string flaw = place == path ? std::string(flaw_of_place(path, rules.folder(), result))
+                                   : flaw_behind_link(snapshot, result, path, change);
   if (flaw.empty() && now) flaw = flaw_of_target(path, *now, change);
   if (flaw.empty() && change == Change::remove)
     flaw = flaw_of_deletion(snapshot, result.journal, path);
   if (change != Change::write && result.files.contains(path)) flaw = "it is also written as a file";
-  const Snapshot::Entry* const entry = snapshot.find(path);
+  const Snapshot::Entry* const entry = snapshot.find(place);
   const auto before = entry != nullptr ? std::optional(entry->stamp) : std::nullopt;
   if (!flaw.empty()) {
     check.forbidden.insert("the result may not change " + shell_word(rules.shown(path)) +
-                           ", because " + std::string(flaw));
-  } else if (!(change == Change::make_folder ? rules.may_make_folder(path)
-                                             : rules.may_write(path))) {
+                           ", because " + flaw);
+  } else if (!allows_change(rules, path, change)) {
     check.unexpected.insert(path);
   } else if (change != Change::make_folder && now != before) {
     const bool is_present =
