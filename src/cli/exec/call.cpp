@@ -15,6 +15,7 @@
 #include "local_changes.hpp"
 #include "mesh.hpp"
 #include "piped_arguments.hpp"
+#include "released_words.hpp"
 #include "sandbox_files.hpp"
 #include "tasks/advice.hpp"
 #include "tasks/doubt.hpp"
@@ -179,6 +180,7 @@ class Execution {
     VCP_TRY_ASSIGN(const SandboxFiles files,
                    has_journal_ ? lay_out_with_setup(session_, snapshot, input_, task)
                                 : lay_out_at_root(session_, snapshot, task));
+    if (!has_journal_) warn_of_unsent_files(snapshot, mesh_.limits());
     std::vector<LocalFile> packages;
     VCP_TRY(add_packages(session_, call_.packages, module_.module_id, task, packages));
     VCP_TRY_ASSIGN(request.files, send_files(session_, packages, 0));
@@ -211,7 +213,8 @@ class Execution {
     std::string advice = advice_for(task.failure, log, task.checkpoints.has_value());
     if (has_journal_ && task.failure.reason == "output_too_large")
       advice = "; to allow more, use --out-mb";
-    if (advice.empty() && task.failure.reason == "trap")
+    if (advice.empty() && task.failure.reason == "trap" &&
+        !names_cause_of_trap(task.failure.detail, last_log_line(task)))
       advice = "; in case it lacked a file, --dry-run lists those that are sent";
     return fail(Code::conflict, "task " + task.task_id + ' ' + outcome_of(task) + advice);
   }
@@ -236,7 +239,7 @@ class Execution {
       return about(task, {Code::malformed, "it stopped for lack of input"});
     VCP_TRY(check_nothing_was_discarded(task));
     const std::vector<std::string> dropped = drop_temporary_files(snapshot.rules, result);
-    if (!approve(call_, snapshot, result, task.task_id)) return kNotDelivered;
+    if (!approve(call_, snapshot, result, task.task_id, mesh_.limits())) return kNotDelivered;
     // Files come first, so that a reader who closes the pipe early cannot lose them.
     if (const auto applied = apply_changes(snapshot, result, task.task_id); !applied)
       return about(task, applied.error());

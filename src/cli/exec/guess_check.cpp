@@ -27,8 +27,8 @@ bool is_machine_variable(std::string_view name) {
 
 class Comparison {
  public:
-  Comparison(const Snapshot& snapshot, GuessCheck& check)
-      : snapshot_(snapshot), rules_(snapshot.rules), check_(check) {}
+  Comparison(const Snapshot& snapshot, ServerLimits& limits, GuessCheck& check)
+      : snapshot_(snapshot), rules_(snapshot.rules), limits_(limits), check_(check) {}
 
   void compare(const Access& access) {
     const std::string path = path_in("/", access.path);
@@ -115,6 +115,11 @@ class Comparison {
 
   void report(const std::string& path, const FileStamp& stamp) {
     std::string text = "the program looked for " + word(path) + ", which was not sent";
+    // No flag helps against the coordinator's limit.
+    if (const std::string excess = limits_.obstacle_to_size(stamp.size); !excess.empty()) {
+      check_.faults.insert(text + ": " + excess);
+      return;
+    }
     const Snapshot::Entry* const entry = snapshot_.find(path);
     if (entry != nullptr && !entry->obstacle.empty()) text += " (" + entry->obstacle + ')';
     text += stamp.is_file() || stamp.is_folder()
@@ -131,6 +136,7 @@ class Comparison {
 
   const Snapshot& snapshot_;
   const PathRules& rules_;
+  ServerLimits& limits_;
   GuessCheck& check_;
   std::set<std::pair<std::string, bool>> listed_;
 };
@@ -171,10 +177,10 @@ void check_aliases(const PathRules& rules, const TaskResult& result, GuessCheck&
 
 }  // namespace
 
-GuessCheck check_guess(const Snapshot& snapshot, const TaskResult& result) {
+GuessCheck check_guess(const Snapshot& snapshot, const TaskResult& result, ServerLimits& limits) {
   const Journal& journal = result.journal;
   GuessCheck check;
-  Comparison comparison(snapshot, check);
+  Comparison comparison(snapshot, limits, check);
   for (const Access& access : journal.accesses) comparison.compare(access);
   check_aliases(snapshot.rules, result, check);
   for (const std::string& name : journal.missed_variables) {

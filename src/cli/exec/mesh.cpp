@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "mesh.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <iostream>
+#include <mutex>
 #include <thread>
 
 #include "base/shared_lists.hpp"
@@ -33,6 +36,16 @@ bool lower_to_limit(const Error& error, std::string_view pointer,
   if (limit_mb == 0 || limit_mb >= size_mb) return false;
   size_mb = limit_mb;
   return true;
+}
+
+/// Explains the silence of a module's first call, once. In a log, the notice would only be noise.
+void announce_compilation() {
+  static std::once_flag once;
+  if (::isatty(STDERR_FILENO) == 0) return;
+  std::call_once(once, [] {
+    std::cerr << "vcp: waiting while a node downloads what it lacks and compiles the module; later "
+                 "calls start sooner\n";
+  });
 }
 
 }  // namespace
@@ -166,6 +179,7 @@ Result<TaskInfo> Mesh::wait_for(const std::string& id, bool may_give_up) const {
     if (has_ended(task)) return task;
     const auto explanation =
         fetch<TaskExplanation>(*session_, route + "/explain").value_or(TaskExplanation());
+    if (explanation.preparing) announce_compilation();
     const bool has_state = task.checkpoints && task.checkpoints->count > 0;
     if (may_give_up && lacks_nodes(explanation) && !has_state) return task;
     warn_of_rare_checkpoints(explanation, "vcp tasks retry " + id + (has_state ? " --resume" : ""));

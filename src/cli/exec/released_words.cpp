@@ -12,4 +12,9 @@ std::optional<std::uint64_t> limit_in_older_refusal(std::string_view detail) {
   return leading_number(detail.substr(start));
 }
 
+bool names_cause_of_trap(std::string_view detail, std::string_view last_log_line) {
+  // The runtime's message follows the program's last line, even if that is unfinished.
+  return last_log_line.contains("vcp-build: ") || detail.contains("; stack overflow: ");
+}
+
 }  // namespace vcp::cli::exec

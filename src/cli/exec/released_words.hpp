@@ -13,4 +13,7 @@ namespace vcp::cli::exec {
 /// coordinators that do not report their limits.
 [[nodiscard]] std::optional<std::uint64_t> limit_in_older_refusal(std::string_view detail);
 
+/// Returns whether the sandbox or the runtime of vcp-build has said why a program trapped.
+[[nodiscard]] bool names_cause_of_trap(std::string_view detail, std::string_view last_log_line);
+
 }  // namespace vcp::cli::exec

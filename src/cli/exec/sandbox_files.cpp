@@ -118,11 +118,16 @@ Result<SandboxFiles> lay_out_at_root(Session& session, Snapshot& snapshot, const
       files[shown] = content;
     }
   }
-  for (const auto& [path, entry] : snapshot.entries) {
-    if (!entry.is_sent && !entry.obstacle.empty())
-      print_warning(rules.shown(path) + " is not sent: " + entry.obstacle + "; see --file");
-  }
   return files;
+}
+
+void warn_of_unsent_files(const Snapshot& snapshot, ServerLimits& limits) {
+  for (const auto& [path, entry] : snapshot.entries) {
+    if (entry.is_sent || entry.obstacle.empty()) continue;
+    const std::string excess = limits.obstacle_to_size(entry.stamp.size);
+    print_warning(snapshot.rules.shown(path) +
+                  " is not sent: " + (excess.empty() ? entry.obstacle + "; see --file" : excess));
+  }
 }
 
 }  // namespace vcp::cli::exec

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "api/server_limits.hpp"
 #include "snapshot.hpp"
 #include "standard_input.hpp"
 #include "tasks/submission.hpp"
@@ -26,5 +27,8 @@ using SandboxFiles = std::map<std::string, Content>;
 /// Puts the working folder at the root, where a module without a journal starts.
 [[nodiscard]] Result<SandboxFiles> lay_out_at_root(Session& session, Snapshot& snapshot,
                                                    const Submission& task);
+
+/// Names the files that were left out, for a module whose journal cannot show that it missed them.
+void warn_of_unsent_files(const Snapshot& snapshot, ServerLimits& limits);
 
 }  // namespace vcp::cli::exec
