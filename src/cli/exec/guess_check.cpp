@@ -103,7 +103,8 @@ class Comparison {
     if (!names) check_.faults.insert("the program listed " + names.error().message);
     for (const std::string& name : names.value_or(std::vector<std::string>())) {
       const std::string path = with_slash(folder) + name;
-      if (missed_at(path)) {
+      if (const auto missed = missed_at(path)) {
+        if (report_if_too_large(path, *missed)) continue;
         const bool needs_own_flag = name.starts_with('.') || is_link(path);
         check_.faults.insert("the program listed " + word(folder) + ", but " + word(path) +
                              " was not sent; add --file " + word(needs_own_flag ? path : folder));
@@ -113,13 +114,18 @@ class Comparison {
     }
   }
 
+  /// Reports a file that the coordinator would not take, for which it is wrong to advise a flag.
+  bool report_if_too_large(const std::string& path, const FileStamp& stamp) {
+    const std::string excess = limits_.obstacle_to_size(stamp.size);
+    if (excess.empty()) return false;
+    check_.faults.insert("the program may need " + word(path) +
+                         ", which cannot be sent: " + excess);
+    return true;
+  }
+
   void report(const std::string& path, const FileStamp& stamp) {
+    if (report_if_too_large(path, stamp)) return;
     std::string text = "the program looked for " + word(path) + ", which was not sent";
-    // No flag helps against the coordinator's limit.
-    if (const std::string excess = limits_.obstacle_to_size(stamp.size); !excess.empty()) {
-      check_.faults.insert(text + ": " + excess);
-      return;
-    }
     const Snapshot::Entry* const entry = snapshot_.find(path);
     if (entry != nullptr && !entry->obstacle.empty()) text += " (" + entry->obstacle + ')';
     text += stamp.is_file() || stamp.is_folder()
