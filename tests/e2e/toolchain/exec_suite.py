@@ -38,6 +38,8 @@ SCRIPTS = [
     "{ steps line; steps line; cat; } < a",
     "steps write b flood 1 | head -c 1; echo ${PIPESTATUS[0]}",
     "steps flood 200 | cksum",
+    "steps read <(seq 3) copy <(seq 30000) b read <(true)",
+    "mkdir -p one; cd one; steps write x.1 & steps write x.1; wait $!",
 ]
 
 # The steps, and the flags that their refusal must name and that must then suffice.
@@ -121,7 +123,7 @@ def test_a_hidden_dependency_is_named_with_its_remedy(shell: Comparison, steps: 
     ("touch @side", "--file side"), ("remove @side", "--file side"),
     ("rename @side b", "--file side"), ("read @side abort", "--file side"),
     ("rename d e", "--file d"), ("list .", "--file .rc"), ("write @side", "--writes side"),
-    ("read <(echo)", "pipes"), ("read alias/../a", "after the link alias"),
+    ("write >(cat)", "descriptors"), ("read alias/../a", "after the link alias"),
     ("write d/x read alias/x", "one name"), ("write d/y read alias/y", "one name"),
     ("read /dev/fd/3 3< a", "descriptors"), ("read staged", "or --reads"),
     ("symlink a b", "the link b"), ("write a >> a", "redirected"),
