@@ -24,7 +24,7 @@ struct MemoryOffer {
   std::uint32_t memory_mb = 0;
 };
 
-/// What a larger task needs from the mesh to be verified as the failed one was.
+/// Says what a larger task needs from the mesh to be verified as the failed one was.
 struct NodeNeeds {
   std::size_t runs = 1;
   bool needs_draw = false;

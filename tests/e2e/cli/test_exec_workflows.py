@@ -3,6 +3,7 @@
 
 import fcntl
 import os
+import re
 import signal
 from pathlib import Path
 from typing import Any
@@ -36,7 +37,8 @@ def write_hungry_tool(shell: Shell, megabytes: int) -> None:
       (i64.store (i32.const 16) (i64.add (i64.const 0x6161616161616161)
         (i64.and (i64.load (i32.const 16)) (i64.const 0x0f0f0f0f0f0f0f0f))))
       (call $log)
-      (if (i32.lt_s (memory.grow (i32.const {16 * megabytes})) (i32.const 0)) (then unreachable))""")
+      (if (i32.lt_s (memory.grow (i32.const {16 * megabytes})) (i32.const 0))
+        (then unreachable))""")
 
 
 def start_nodes(daemon: Any, start_node: Any, sizes: list[int]) -> None:
@@ -53,7 +55,7 @@ def test_a_module_without_a_journal_is_not_accepted_after_a_change(
     shell.run("touch input")
     command = shell.refusal(f"{TOOL} input").splitlines()[-1]
     if not has_fingerprint:
-        command = f"vcp exec --accept {shell.tasks()[0]['task_id']} --writes target ../tool.wat input"
+        command = re.sub("@[0-9a-f]+", "", command)
     shell.run("echo edited > input")
     assert "has changed since" in shell.refusal(command)
 
