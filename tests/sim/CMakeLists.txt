@@ -16,6 +16,7 @@ add_executable(
   promises/steps.cpp
   promises/trust.cpp
   promises/waiting.cpp
+  retries/checker.cpp
   retries/gateway.cpp
   retries/repair_promises.cpp
   retries/retrier.cpp

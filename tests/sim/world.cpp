@@ -6,6 +6,7 @@
 #include "jobs/model.hpp"
 #include "nodes/commands.hpp"
 #include "program.hpp"
+#include "sim/retries/checker.hpp"
 #include "sim/retries/retrier.hpp"
 #include "stretches/stretch_promises.hpp"
 #include "vcp/model/protocol/node.hpp"
@@ -161,6 +162,7 @@ class World {
       submitters_.back()->start();
     }
     if (scenario_.retries) retrier_.start();
+    if (scenario_.retries) checker_.start();
     plan_crash();
     plan_fault();
     plan_clock();
@@ -320,6 +322,7 @@ class World {
     if (bucket_) bucket_->calm_down();
     network_.set({});
     retrier_.stop();
+    checker_.stop();
     if (job_clients_) job_clients_->calm_down();
     if (receivers_) receivers_->calm_down();
     for (const auto& machine : machines_) {
@@ -358,7 +361,7 @@ class World {
                      0) {
       return schedule_.after(Duration(1'000), [this] { look_for_end(); });
     }
-    if (retrier_.repeat_repairs())
+    if (checker_.judge_checks(server->parts().services.views) || retrier_.repeat_repairs())
       return schedule_.after(Duration(200), [this] { look_for_end(); });
     promises_.check_records();
     if (std::exchange(looked_twice_, true)) {
@@ -389,6 +392,7 @@ class World {
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Submitter>> submitters_;
   Retrier retrier_{stage_, [this] { site_->fail(); }};
+  Checker checker_{stage_};
   std::optional<JobClients> job_clients_;
   std::optional<Receivers> receivers_;
   bool calm_ = false;

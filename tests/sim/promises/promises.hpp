@@ -93,6 +93,7 @@ class Promises {
   /// From now on only tasks of the lowest priority arrive, and must not keep others from starting.
   void expect_no_starvation() { forbids_starving_ = true; }
   void note_liar(const NodeId& node) { liars_.insert(node); }
+  [[nodiscard]] bool is_liar(const NodeId& node) const { return liars_.contains(node); }
 
   void reach(Path path, std::size_t times = 1) { reached_[std::to_underlying(path)] += times; }
   [[nodiscard]] const PathCounts& reached() const { return reached_; }

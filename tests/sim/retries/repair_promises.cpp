@@ -40,6 +40,9 @@ bool is_stranded_row(const server::Views& views, const Task& row) {
 bool is_stranded_after(const server::Views& views, const Task& task, const server::Stage& stage) {
   const bool follows_it = task.spec->after->work == std::vector{stage.id};
   if (!follows_it || !server::was_stopped_upstream(task, /*is_after_repair=*/true)) return false;
+  // A true failure in the task's own set is a further reason for it not to run.
+  const model::SetPtr own = task.spec->set ? views.sets.find(task.spec->set->set) : nullptr;
+  if (own && own->failed > 0 && !own->given_up.empty()) return false;
   if (const model::SetPtr set = views.sets.find({stage.id.bytes})) {
     return set->results_changed > 0 && set->status() == model::SetStatus::completed;
   }

@@ -111,7 +111,8 @@ Result<server::OwnRun> StretchPromises::referee(const Task& task) {
     ++intervals;
   });
   const model::StretchRerun& rerun = task.stretches->rerun.value();
-  if (rerun.purpose == RerunPurpose::dispute) check_dispute(task, intervals);
+  const bool is_later_check = task.node_results.empty();
+  if (rerun.purpose == RerunPurpose::dispute && !is_later_check) check_dispute(task, intervals);
   if (rerun.first == 0 && !rerun.asked.empty()) promises_.reach(Path::state_withheld);
   if (rerun.purpose == RerunPurpose::audit) promises_.reach(Path::interval_audited);
   if (rerun.purpose == RerunPurpose::check && rerun.first > 0) {
