@@ -44,7 +44,7 @@ struct Repetition {
   std::optional<TaskId> first_attempt = {};
   /// The task whose id gives this one its random numbers, unless it has a seed.
   std::optional<TaskId> random_from = {};
-  /// The coordinator checks a node on probation, even if the task asks for no verification.
+  /// The coordinator checks a node with an offence, even if the task asks for no verification.
   bool checks_probation = false;
   std::optional<Repair> repair = {};
 

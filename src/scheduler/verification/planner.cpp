@@ -127,12 +127,14 @@ bool Planner::needs_coordinator_run(const Task& task) {
       return is_undecided(node_result) && has(node_result);
     });
   };
-  if (const Repair* const old = task.spec->repair(); old != nullptr && may_rerun) {
-    // If votes could change the result, a deliberate lie would win a cheat's partners a new draw.
+  if (task.spec->repetition->checks_probation && may_rerun) {
+    // A node that has served its probation may still have the fault that this task is to undo. And
+    // if votes could change a repaired result, a lie would win a cheat's partners a new draw.
+    const Repair* const old = task.spec->repair();
     const auto needs_check = [&](const NodeResult& each) {
       const NodePtr node = nodes_.holder_of(each.lease);
       return node == nullptr || node->offences() > 0 ||
-             std::ranges::count(old->answers, digest_of(each)) == 0;
+             (old != nullptr && std::ranges::count(old->answers, digest_of(each)) == 0);
     };
     if (any_open(needs_check)) return true;
   }
