@@ -23,9 +23,11 @@ constexpr int kMaxCancelledStages = 100;
 
 constexpr Stage kDeletedOrigin{.is_set = true};  // No set has this id.
 
+/// Keeps the oldest stage first, because the repair of a later one may have to wait for it.
 void add_origins(DoubtOrigins& all, const DoubtOrigins& more) {
   for (const Stage& stage : more) {
-    if (all.size() < kMaxDoubtOrigins && std::ranges::count(all, stage) == 0) all.push_back(stage);
+    if (all.size() == kMaxDoubtOrigins || std::ranges::count(all, stage) > 0) continue;
+    all.insert(std::ranges::upper_bound(all, stage), stage);
   }
 }
 
