@@ -5,9 +5,10 @@ import { path, post } from "../api.js";
 import { make } from "../dom.js";
 import { dangerButton } from "../ui/dialogs.js";
 import { viewLink } from "../ui/links.js";
+import { warning } from "./doubt.js";
 
 /** @param {Api.DistrustedNode} node */
-const outcomeOf = ({ node_id: id, was_caught: wasCaught }) => [
+const outcomeOf = ({ node_id: id, was_caught: wasCaught, earlier_nodes: earlier }) => [
   make(
     "p",
     {},
@@ -15,6 +16,10 @@ const outcomeOf = ({ node_id: id, was_caught: wasCaught }) => [
       ? `Nothing has changed, because the results that rest on ${id} were suspect already.`
       : `The results that rest on ${id} are now suspect.`,
   ),
+  earlier > 0 &&
+    warning(
+      `The results of earlier nodes of this name are still trusted. If that was the same machine, run "vcp nodes distrust ${id} --earlier".`,
+    ),
   make("p", {}, viewLink("suspect", {}, "Show the suspect results")),
 ];
 

@@ -230,6 +230,7 @@ struct CheckInfo {
   std::string verdict;
   std::string summary;
   std::string created_at;
+  std::uint64_t not_ended = 0;
   std::uint64_t drawn = 0;
   std::uint64_t right = 0;
   std::uint64_t wrong = 0;
@@ -238,14 +239,17 @@ struct CheckInfo {
   std::vector<StageId> sources;
   bool is_yielding = false;
   void describe(auto visit) { visit("status", status, "verdict", verdict, "summary", summary,
-    "created_at", created_at, "drawn", drawn, "right", right, "wrong", wrong, "not_compared",
-    not_compared, "findings", findings, "sources", sources, "is_yielding", is_yielding); }
+    "created_at", created_at, "not_ended", not_ended, "drawn", drawn, "right", right, "wrong",
+    wrong, "not_compared", not_compared, "findings", findings, "sources", sources, "is_yielding",
+    is_yielding); }
 };
 
 struct DistrustedNode {
   bool has_left = false;
   bool was_caught = false;
-  void describe(auto visit) { visit("has_left", has_left, "was_caught", was_caught); }
+  std::uint64_t earlier_nodes = 0;
+  void describe(auto visit) { visit("has_left", has_left, "was_caught", was_caught, "earlier_nodes",
+    earlier_nodes); }
 };
 
 struct ExplainedConstraint {

@@ -57,9 +57,11 @@ std::string check_command_of(const StageId& stage) {
   return (stage.is_set ? "vcp sets check " : "vcp tasks check ") + stage.id;
 }
 
-std::string check_route_of(const StageId& stage) {
-  return (stage.is_set ? "/sets/" : "/tasks/") + client::percent_encode(stage.id) + "/check";
+std::string own_route_of(const StageId& stage) {
+  return (stage.is_set ? "/sets/" : "/tasks/") + client::percent_encode(stage.id);
 }
+
+std::string check_route_of(const StageId& stage) { return own_route_of(stage) + "/check"; }
 
 std::string check_body(const CheckArguments& arguments) {
   Json body = Json::object();
@@ -95,12 +97,21 @@ Result<ReceivedCheck> run_check(Session& session, const StageId& stage, const st
     progress.show("checking", done,
                   info.is_yielding ? "the coordinator first verifies other tasks" : "");
     std::this_thread::sleep_for(pause);
-    VCP_TRY_ASSIGN(check, receive_check(session.get(route)));
+    Result<std::string> response = session.get(route);
+    if (!response && response.error().code == Code::not_found) {
+      return fail(Code::conflict,
+                  stage_name(stage) + " was deleted during its check. " + info.summary);
+    }
+    VCP_TRY_ASSIGN(check, receive_check(std::move(response)));
     if (check.info.created_at != created_at) {
       return fail(Code::conflict, "the check has ended, but a newer one has replaced its report");
     }
   }
   return check;
+}
+
+Result<ReceivedCheck> cancel_check(Session& session, const StageId& stage) {
+  return receive_check(session.post(check_route_of(stage) + "/cancel", "", ""));
 }
 
 std::string finding_text(const CheckFinding& finding) {
@@ -110,7 +121,15 @@ std::string finding_text(const CheckFinding& finding) {
   return plain_text(text + finding.detail);
 }
 
-std::string report_text(const CheckInfo& check) {
+std::string source_text(Session& session, const StageId& source) {
+  const Result<std::string> found = session.get(own_route_of(source));
+  if (!found && found.error().code == Code::not_found) {
+    return "The earlier stage " + source.id + " has been deleted, so it cannot be checked.";
+  }
+  return "To check an earlier stage, run `" + check_command_of(source) + "`.";
+}
+
+std::string report_text(Session& session, const CheckInfo& check) {
   std::vector<CheckFinding> findings = check.findings;
   std::ranges::sort(findings, {}, [](const CheckFinding& each) {
     return std::pair(each.outcome != "wrong", each.index);
@@ -123,9 +142,8 @@ std::string report_text(const CheckInfo& check) {
   }
   if (findings.size() > kShownFindings) text += "  `--json` lists up to 100 rows.\n";
   if (!caught.empty()) text += plain_text("Caught: " + CLI::detail::join(caught, ", ")) + '\n';
-  for (const StageId& source : check.sources) {
-    text += plain_text("To check an earlier stage, run `" + check_command_of(source)) + "`.\n";
-  }
+  for (const StageId& source : check.sources)
+    text += plain_text(source_text(session, source)) + '\n';
   return text;
 }
 
@@ -137,8 +155,11 @@ Result<Doubt> doubt_after(Session& session, const StageId& stage, const CheckInf
     VCP_TRY_ASSIGN(const SetInfo set, fetch_set_info(session, stage.id));
     doubt.add_set(stage.id, set);
   } else {
-    VCP_TRY_ASSIGN(const auto task,
-                   fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(stage.id)));
+    VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, own_route_of(stage)));
+    if (!task.repaired_as.empty()) {
+      warn_if_doubtful(session, task);  // This names the task that has replaced it.
+      return doubt;
+    }
     if (!task.set_id.empty()) own = {task.set_id, true};
     if (task.suspect || task.suspect_inputs)
       ++(task.suspect ? doubt.suspect : doubt.suspect_inputs);
@@ -168,21 +189,15 @@ Result<Exit> check_stage(Session& session, const CheckArguments& arguments) {
   const bool is_set = arguments.collection == "/sets";
   VCP_TRY_ASSIGN(const std::string id, run_or_same(session, arguments.id));
   const StageId stage{id, is_set || id != arguments.id};
-  const auto print_check = [&arguments](const ReceivedCheck& check) {
-    return print(arguments.json ? check.text + '\n' : report_text(check.info));
-  };
-  if (arguments.cancel) {
-    VCP_TRY_ASSIGN(const auto ended,
-                   receive_check(session.post(check_route_of(stage) + "/cancel", "", "")));
-    return print_check(ended);
-  }
   if (arguments.repair && stage.is_set) VCP_TRY(wait_for_set_end(session, stage.id));
-  VCP_TRY_ASSIGN(const auto ended, run_check(session, stage, check_body(arguments)));
-  VCP_TRY(print_check(ended));
+  VCP_TRY_ASSIGN(const auto ended, arguments.cancel
+                                       ? cancel_check(session, stage)
+                                       : run_check(session, stage, check_body(arguments)));
+  VCP_TRY(print(arguments.json ? ended.text + '\n' : report_text(session, ended.info)));
   std::cout.flush();
   const CheckInfo& found = ended.info;
-  const Exit unless_wrong =
-      found.status == "finished" && found.not_compared == 0 ? Exit::success : Exit::inconclusive;
+  const bool is_whole = found.status == "finished" && found.not_compared + found.not_ended == 0;
+  const Exit unless_wrong = is_whole ? Exit::success : Exit::inconclusive;
   const Exit exit = found.verdict == "wrong" ? Exit::wrong_result : unless_wrong;
   VCP_TRY_ASSIGN(const Doubt doubt, doubt_after(session, stage, found));
   if (doubt.repairs.empty()) return exit;

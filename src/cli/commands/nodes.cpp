@@ -5,8 +5,10 @@
 
 #include "api/release.hpp"
 #include "api/responses.hpp"
+#include "base/output/warning.hpp"
 #include "command.hpp"
 #include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 
@@ -20,6 +22,7 @@ struct NodeArguments : CommonArguments {
   std::string sort;
   bool probation = false;
   bool is_confirmed = false;
+  bool with_earlier = false;
 };
 
 Result<Exit> list_nodes(Session& session, const NodeArguments& arguments) {
@@ -59,7 +62,8 @@ Result<Exit> distrust_node(Session& session, const NodeArguments& arguments) {
   if (!arguments.is_confirmed && !confirm_distrust(arguments.id)) {
     return fail(Code::conflict, "nothing was changed; answer y, or give --yes");
   }
-  const std::string route = "/nodes/" + client::percent_encode(arguments.id) + "/distrust";
+  const std::string route = "/nodes/" + client::percent_encode(arguments.id) + "/distrust" +
+                            (arguments.with_earlier ? "?earlier=true" : "");
   VCP_TRY_ASSIGN(const std::string response, session.post(route, "", ""));
   if (arguments.json) return print(response + '\n');
   VCP_TRY_ASSIGN(const auto node, parse_response<DistrustedNode>(response));
@@ -68,8 +72,16 @@ Result<Exit> distrust_node(Session& session, const NodeArguments& arguments) {
   text += node.was_caught ? " had been caught already." : " now counts as caught.";
   text += " `vcp tasks list --suspect` lists the results to repair.\n";
   if (!node.has_left) {
-    text += "It still gets work, and tasks without verification take its word; `vcp nodes drain " +
-            plain_text(arguments.id) + "` stops that.\n";
+    text +=
+        "It still gets work, tasks without verification take its word, and its new results "
+        "are trusted once it has served its probation; `vcp nodes drain " +
+        plain_text(arguments.id) + "` stops that.\n";
+  }
+  if (node.earlier_nodes > 0) {
+    print_warning(counted(node.earlier_nodes, "earlier node has", "earlier nodes have") +
+                  " had this name, and such results are still trusted; if that was the same "
+                  "machine, run `vcp nodes distrust " +
+                  plain_text(arguments.id) + " --earlier`");
   }
   return print(text);
 }
@@ -91,6 +103,7 @@ void add_nodes(const Group& root, const ConnectionSettings& settings) {
       {"distrust", "Treat a node as caught, so that its results become suspect", kJson, "garage"},
       arguments, distrust_node);
   verb->add_option("name", arguments->id, "the node's whole name; it may have left")->required();
+  verb->add_flag("--earlier", arguments->with_earlier, "also all earlier nodes of this name");
   verb->add_flag("--yes", arguments->is_confirmed, "do not ask first");
   nodes.add({"rm", "Remove a node; its tasks move to other nodes", kId}, arguments,
             remove_resource);

@@ -53,8 +53,8 @@ Result<FinishedRepair> drive_repair(Session& session, const RepairRequest& reque
   auto shown_at = std::chrono::steady_clock::now();
   std::string cursor;
   for (auto pause = kFirstRepairPause;; pause = std::min(pause * 5 / 4, kLongestRepairPause)) {
-    const std::string query =
-        query_of({{"partial", "true"}, {"warn_first", cannot_warn ? "" : "true"}, {"cursor", cursor}});
+    const std::string query = query_of(
+        {{"partial", "true"}, {"warn_first", cannot_warn ? "" : "true"}, {"cursor", cursor}});
     auto response = session.post(route + query, body, "application/json", kRetryTimeout);
     if (!response && !cursor.empty()) response.error().message += hint;
     VCP_TRY_ASSIGN(cursor, string_member(response, "next_cursor"));

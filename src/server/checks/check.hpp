@@ -73,6 +73,7 @@ void describe(Visitor& visit, Is<CheckFinding> auto& r) {
 struct CheckCounts {
   std::uint32_t rows = 0;
   std::uint32_t not_completed = 0;
+  std::uint32_t not_ended = 0;
   std::uint32_t known_right = 0;
   std::uint32_t known_wrong = 0;
   std::uint32_t drawn = 0;
@@ -91,6 +92,7 @@ void describe(Visitor& visit, Is<CheckCounts> auto& r) {
         {.name = "rows", .help = "The completed rows that `indexes` and `node_id` select."});
   visit(r.not_completed,
         {.name = "not_completed", .help = "The rows that had no completed result to check."});
+  visit(r.not_ended, {.name = "not_ended", .help = "Of these, the rows that had not ended yet."});
   visit(r.known_right, {.name = "known_right",
                         .help = "Of `rows`, those that the coordinator had confirmed before."});
   visit(r.known_wrong, {.name = "known_wrong", .help = "Those that it had found wrong before."});

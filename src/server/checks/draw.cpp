@@ -53,6 +53,7 @@ void RowDraw::add(const model::Task& row) {
   if (options.node && !rests_on_node(views_, row, *options.node)) return;
   if (row.status != model::TaskStatus::completed || row.next) {
     ++counts.not_completed;
+    if (!is_final(row.status) || row.next) ++counts.not_ended;
     return;
   }
   ++counts.rows;

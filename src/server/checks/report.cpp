@@ -59,7 +59,7 @@ std::string summary_of_runs(const Check& check) {
     text += grouped(counts.right) + " of " + grouped(counts.rows) + " rows " +
             (counts.right == 1 ? "is" : "are") + " right, so with 95 % confidence fewer than " +
             percent_at_most(*most + 1, counts.rows) + " are wrong. ";
-  } else if (counts.right == counts.rows) {
+  } else if (counts.right == counts.rows && counts.not_completed == 0) {
     text += counts.rows == 1 ? "The row is right. "
                              : "All " + grouped(counts.rows) + " rows are right. ";
   } else if (counts.right > 0) {
@@ -83,7 +83,8 @@ std::optional<CheckVerdict> verdict_of(const Check& check) {
   const CheckCounts& counts = check.counts;
   if (check.status == CheckStatus::running) return std::nullopt;
   if (counts.wrong + counts.known_wrong > 0) return CheckVerdict::wrong;
-  return counts.right == counts.drawn ? CheckVerdict::right : CheckVerdict::unfinished;
+  const bool is_whole = counts.right == counts.drawn && counts.not_ended == 0;
+  return is_whole ? CheckVerdict::right : CheckVerdict::unfinished;
 }
 
 std::uint32_t most_wrong_rows(std::uint32_t rows, std::uint32_t sample) {
@@ -117,9 +118,13 @@ std::string summary_of(const Check& check) {
             with_verb(counts.known_right, "row is", "rows are") + " right. ";
   }
   if (check.options.indexes || check.options.node) text += "Only the chosen rows count here. ";
-  if (counts.not_completed > 0) {
-    text += with_verb(counts.not_completed, "further row has", "further rows have") +
-            " no completed result. ";
+  if (counts.not_ended > 0) {
+    text += with_verb(counts.not_ended, "further row has", "further rows have") +
+            " not ended yet, so check again later. ";
+  }
+  if (const std::uint32_t failed = counts.not_completed - counts.not_ended; failed > 0) {
+    text += with_verb(failed, "failed or cancelled row was", "failed or cancelled rows were") +
+            " not checked; if you doubt a failure, retry it. ";
   }
   if (!check.sources.empty()) text += "The files from earlier stages were taken as given. ";
   text.pop_back();

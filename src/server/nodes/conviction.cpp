@@ -72,24 +72,35 @@ Result<> convict_holder(Transaction& transaction, const Lease& lease,
 
 Result<DistrustedNode> DistrustNode::run(Transaction& transaction) const {
   const scheduler::Offence offence{.node = node, .task = {}};
-  if (const model::NodePtr present = transaction.scheduler.find_node(node)) {
-    // All that such a node has answered is suspect, even since it was caught.
-    const bool was_caught = present->contradicted() > 0 && present->is_on_probation();
-    if (!was_caught) transaction.scheduler.convict(transaction.now, offence);
-    return DistrustedNode{node, present->registered_at, /*has_left=*/false, was_caught};
-  }
-  VCP_TRY_ASSIGN(const auto former, former_nodes(transaction.views.store, node));
-  if (former.empty()) {
+  const model::NodePtr present = transaction.scheduler.find_node(node);
+  VCP_TRY_ASSIGN(auto former, former_nodes(transaction.views.store, node));
+  if (present) former.erase(present->registered_at);
+  if (!present && former.empty()) {
     return fail(Code::not_found,
                 "no node has the name " + node.value +
                     ", and none that had it is on record; if it was removed before release "
                     "0.7.0, check its results with `vcp sets check ID --node " +
                     node.value + "`");
   }
-  const Node& last = former.rbegin()->second;
-  const bool was_caught = last.contradicted() > 0 && last.caught_at >= last.last_seen;
-  if (!was_caught) transaction.scheduler.convict_departed(transaction.now, last, offence);
-  return DistrustedNode{node, last.registered_at, /*has_left=*/true, was_caught};
+  DistrustedNode outcome{.node = node,
+                         .registered_at = present ? present->registered_at : former.rbegin()->first,
+                         .has_left = !present,
+                         .was_caught = true};
+  if (present && !(present->contradicted() > 0 && present->is_on_probation())) {
+    // Otherwise all that it has answered is suspect, even since it was caught.
+    transaction.scheduler.convict(transaction.now, offence);
+    outcome.was_caught = false;
+  }
+  for (const auto& [registered_at, last] : former) {
+    if (last.contradicted() > 0 && last.caught_at >= last.last_seen) continue;
+    if (with_earlier || registered_at == outcome.registered_at) {
+      transaction.scheduler.convict_departed(transaction.now, last, offence);
+      outcome.was_caught = false;
+    } else {
+      ++outcome.earlier_nodes;
+    }
+  }
+  return outcome;
 }
 
 }  // namespace vcp::server

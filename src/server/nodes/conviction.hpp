@@ -17,6 +17,7 @@ struct DistrustedNode {
   Time registered_at = {};
   bool has_left = false;
   bool was_caught = false;
+  std::uint32_t earlier_nodes = 0;
 };
 
 template <class Visitor>
@@ -26,11 +27,15 @@ void describe(Visitor& visit, const DistrustedNode& r) {
   visit(r.has_left, {.name = "has_left"});
   visit(r.was_caught, {.name = "was_caught",
                        .help = "Whether nothing changed, because it had been caught already."});
+  visit(r.earlier_nodes,
+        {.name = "earlier_nodes",
+         .help = "How many earlier nodes of this name have results that are still trusted."});
 }
 
 /// Treats the node that has a name, or else the last one that had it, as caught.
 struct DistrustNode {
   NodeId node;
+  bool with_earlier = false;  ///< It also applies to all others that had the name.
 
   [[nodiscard]] Result<DistrustedNode> run(Transaction& transaction) const;
 };

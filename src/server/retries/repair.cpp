@@ -161,7 +161,8 @@ Result<std::optional<PlannedRepair>> plan_repair(const Views& views, DoubtSearch
   }
   if (repair && is_repair_in(*repair, round)) {
     ++counts.failed;
-    report.refusal = "the repair " + repair->id.to_string() + " did not succeed: " + repair->detail;
+    report.refusal = "the repair " + repair->id.to_string() +
+                     " did not succeed: " + repair->detail + "; a further repair tries again";
     return std::nullopt;
   }
   return plan_if_ready(views, doubts, row, round, report);

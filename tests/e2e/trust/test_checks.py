@@ -77,6 +77,8 @@ def test_a_difference_catches_the_node_once_and_names_the_repair(
     assert mesh.run("sets", "output", sweep)[0] == "true\n" * 4
     assert mesh.suspect(sweep) == 0
     assert mesh.check("sets", sweep)["drawn"] == 0
+    said = mesh.run("tasks", "check", first["task_id"], "--repair", status=WRONG)[1]
+    assert mesh.get(f"sets/{sweep}/tasks")["items"][0]["task_id"] in only_warning(said)
 
 
 def test_samples_are_random_and_never_repeat_a_row(mesh: Mesh) -> None:
@@ -110,13 +112,13 @@ def test_a_run_that_cannot_finish_blames_nobody_and_survives_a_crash(mesh: Mesh)
     mesh.daemon.crash()
     assert ok(mesh.daemon.admin.post(route, json={"sample": 1})) == begun
     problem(mesh.daemon.admin.post(route), 409)
-    assert mesh.check("sets", sweep, "--cancel")["verdict"] == "unfinished"
+    assert mesh.check("sets", sweep, "--cancel", status=UNFINISHED)["verdict"] == "unfinished"
 
     module = mesh.get(f"sets/{sweep}/tasks")["items"][0]["module_id"]
     task = mesh.get(f"sets/{sweep}/tasks")["items"][0]["task_id"]
     waiting = mesh.start("tasks", "check", task)
     eventually(lambda: mesh.daemon.admin.get(f"tasks/{task}/check").status == 200, "it has begun")
-    mesh.run("tasks", "check", task, "--cancel")
+    mesh.run("tasks", "check", task, "--cancel", status=UNFINISHED)
     assert waiting.wait() == UNFINISHED
     mesh.run("modules", "rm", module)
     mesh.daemon.restart()
@@ -149,6 +151,40 @@ def test_an_administrator_distrusts_a_node_also_after_it_has_left(mesh: Mesh) ->
     assert (mesh.suspect(here), mesh.disputed("gpu10")) == (1, 1)
 
 
+def test_earlier_nodes_of_a_name_are_distrusted_only_on_request(mesh: Mesh) -> None:
+    sweeps = []
+    for _ in range(3):
+        mesh.daemon.admin.delete("nodes/liar")
+        sweeps.append(mesh.answered(mesh.played(), "true"))
+    [command] = advised(only_warning(mesh.run("nodes", "distrust", "liar", "--yes")[1]))
+    assert [mesh.suspect(sweep) for sweep in sweeps] == [0, 0, 1]
+    assert mesh.run(*command, "--yes")[1] == ""
+    assert [mesh.suspect(sweep) for sweep in sweeps] == [1, 1, 1]
+
+
+def test_a_retry_does_not_take_the_word_of_a_node_that_has_served_its_probation(mesh: Mesh) -> None:
+    liar, admin = mesh.played(), mesh.daemon.admin
+    module = tasks.upload(admin, TRUE)
+    ok(liar.result(lease := liar.leased(admin, module_id=module), b"false"))
+    mesh.run("nodes", "distrust", "liar", "--yes")
+    gas = 1  # The first recheck tells the true amount, without which no result counts.
+    for _ in range(mesh.get("nodes/liar")["probation_left"] + 1):
+        served = liar.leased(admin, module_id=module, verification={"mode": "recheck"})
+        ok(liar.result(served, b"true", gas_used=gas))
+        gas = mesh.get(f"tasks/{served['task_id']}?wait=20")["result"]["gas_used"]
+    assert mesh.get("nodes/liar")["probation_left"] == 0
+    retry = ok(admin.post(f"tasks/{lease['task_id']}/retry"), 201)["task_id"]
+    ok(liar.result(liar.lease_one(), b"false"))
+    eventually(lambda: mesh.disputed() == 2, "the coordinator's own run")
+    assert mesh.get(f"tasks/{retry}")["status"] != "completed"
+
+
+def test_a_set_that_has_not_ended_does_not_pass(mesh: Mesh) -> None:
+    node, sweep = mesh.played(), mesh.sweep(TRUE, "count = 2")
+    ok(node.result(node.lease_one(), b"true"))
+    assert "1 further row has not ended" in mesh.run("sets", "check", sweep, status=UNFINISHED)[0]
+
+
 def test_random_numbers_without_a_seed_frame_nobody(mesh: Mesh, start_node: Any) -> None:
     start_node(mesh.daemon)
     source = modules.clock_and_random()
@@ -175,6 +211,8 @@ def test_gangs_and_later_stages_are_checked(mesh: Mesh, start_node: Any) -> None
     mesh.run("sets", "wait", last)
     [earlier] = advised(mesh.run("sets", "check", last)[0])
     assert mesh.run(*earlier)[0] == "All 2 rows are right.\n"
+    mesh.run("sets", "rm", first)
+    assert f"{first} has been deleted" in mesh.run("sets", "check", last)[0]
 
 
 @pytest.mark.parametrize("lies", [False, True])

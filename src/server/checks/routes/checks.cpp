@@ -36,7 +36,7 @@ void describe(Visitor& visit, const CheckResponse& r) {
   visit(check.status, {.name = "status"});
   visit(verdict_of(check), {.name = "verdict",
                             .help = "Null while it runs. `unfinished`: no row is wrong, but some "
-                                    "of the drawn ones were not compared."});
+                                    "were not compared, or had not ended."});
   visit(summary_of(check), {.name = "summary", .help = "The outcome in sentences."});
   visit(check.created_at, {.name = "created_at"});
   visit(check.ended_at, {.name = "ended_at"});
@@ -104,7 +104,8 @@ Result<model::TaskPtr> only_result_of(const server::Views& views, const Subject&
   if (task->status == model::TaskStatus::completed) return task;
   return fail(Code::conflict, "only a completed task can be checked, and task " +
                                   task->id.to_string() + " is " +
-                                  std::string(to_string(task->status)));
+                                  std::string(to_string(task->status)) +
+                                  (is_final(task->status) ? "; a retry runs it again" : ""));
 }
 
 Async<Result<server::DrawnCheck>> draw_rows(State& api, const Subject& subject,

@@ -154,8 +154,12 @@ Async<Handled> undrain_node(State& api, Request& request) {
   return set_draining(api, request, false);
 }
 
-Async<Handled> distrust_node(State& api, Request& request) {
-  const server::DistrustNode command{node_in_path(request)};
+constexpr Parameter kEarlierNodes{"earlier", param::Flag{.fallback = false},
+                                  "Whether it also applies to all earlier nodes of this name."};
+
+Async<Handled> distrust_node(State& api, Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const bool with_earlier, query.get(kEarlierNodes));
+  const server::DistrustNode command{node_in_path(request), with_earlier};
   VCP_CO_TRY_ASSIGN(const auto outcome, co_await api.coordinator.send(command));
   log_change(request, "node " + command.node.value + " is distrusted");
   co_return json_response(protocol::to_json(outcome, Empty::written));
@@ -247,7 +251,7 @@ void add_node_endpoints(Endpoints& endpoints) {
                  .summary = "Treat a node as caught, so that its results become suspect",
                  .detail = "This cannot be undone. If no node has the name now, it applies to the "
                            "last one that had it.",
-                 .parameters = {kNodeId},
+                 .parameters = {kNodeId, kEarlierNodes},
                  .body = Body::ignored(),
                  .success = {.schema = "DistrustedNode"},
                  .handler = distrust_node});

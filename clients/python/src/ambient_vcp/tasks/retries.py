@@ -128,7 +128,8 @@ def _body_of(options: dict[str, Any], is_set: bool) -> dict[str, Any]:
 def chosen_rows(name: str, given: Any, done: str) -> list[Any]:
     """Returns the values of an option that chooses rows. `done` is a word such as "retried"."""
     if isinstance(given, (str, bytes)) or not isinstance(given, Iterable):
-        raise TypeError(f"{name} is a list, such as [{given!r}]")
+        example = [3, 5] if name == "indexes" and isinstance(given, str) else [given]
+        raise TypeError(f"{name} is a list, such as {example}")
     if not (values := list(given)):
         raise ValueError(f"{name} is empty, so nothing was {done}")
     if any(isinstance(it, bool) for it in values):
