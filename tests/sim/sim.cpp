@@ -26,7 +26,7 @@ void say_seed(int /*signal*/) {
 }
 
 /// This many seeds reach every path several times.
-constexpr std::uint64_t kSeedsForAllPaths = 200;
+constexpr std::uint64_t kSeedsForAllPaths = 1'000;
 
 vcp::sim::Verdict simulate(std::uint64_t seed) {
   const vcp::store::TemporaryDirectory directory;

@@ -29,6 +29,10 @@ bool is_being_restarted(const server::Views& views, const model::WorkId& set) {
   return mark && mark->has_value();
 }
 
+TaskId newest_task(const server::Views& views) {
+  return views.tasks.list({}, std::nullopt, 1).value().tasks.at(0)->id;
+}
+
 /// Gives more lots to the rare tasks: those that leave a state or are in doubt, and above all the
 /// doubtful failures in sets.
 std::size_t count_lots(const server::Views& views, const model::Task& task) {
@@ -214,10 +218,13 @@ bool Retrier::repeat_repairs() {
 /// repeated later.
 Async<Result<bool>> Retrier::repair_and_check(server::Assembly& server, Order order) {
   const server::Views& views = server.services.views;
+  const TaskId newest = newest_task(views);
   const Result<Response> response = co_await take_step(server, order);
   // A set whose rows cannot be submitted again fails the request, which tells its owner why.
   if (!response) co_return response.error().code == Code::conflict;
-  if (!response->cursor.empty() || views.tasks.count_active(std::nullopt) > 0) co_return false;
+  // Rows that this step has restarted may have ended already, and be in doubt themselves.
+  const bool has_found_work = !response->cursor.empty() || newest_task(views) != newest;
+  if (has_found_work || views.tasks.count_active(std::nullopt) > 0) co_return false;
   check_idle_repair(stage_.promises, views, order.first, response->outcome, reopened_);
   co_return true;
 }
