@@ -11,4 +11,10 @@
 #include <fmaintrin.h>
 // clang-format on
 
+#ifndef __VCP_PROBE
+#define _XCR_XFEATURE_ENABLED_MASK 0
+/// The system saves the registers of x87, SSE and AVX.
+__VCP_INLINE long long _xgetbv(unsigned __index) { return 7; }
+#endif
+
 #endif

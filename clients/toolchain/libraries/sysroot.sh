@@ -23,6 +23,8 @@ install_intrinsics() (
   edit 's/(__q[01])\[0\]/\1/g; s/_mm_setzero_si64/(__v1di)&/' emmintrin.h
   # These macros would capture a program's variables, and cast only a part of an argument.
   edit 's/\btmp[0-3]/__&/g; /vec_(ext|set)_v4hi/s/\)([adn])\b/)(\1)/g' xmmintrin.h
+  sed -E '/^ *\/\/\//d; /^#error/c #include <x86/cpuid.h>
+    /^#define __cpuid/,/"0"/d' "$builtin_headers/cpuid.h" >cpuid.h
   echo '#include <x86/eigen.h>' >>../c++/complex
 )
 

@@ -158,6 +158,7 @@ def run(sysroot: Path, arguments: list[str], is_cxx: bool) -> None:
     overriding = interposition.rules_for(arguments)
     command = parse(sysroot, arguments, is_cxx)
     options = [*gcc.DEFAULTS, *vector_macros(arguments), *command.options]
+    options += ["-D__VCP_PROBE"] if is_test else []  # See "Probes" in docs/internals/toolchain.md.
     if command.has_openmp:
         from .openmp import attempts
 

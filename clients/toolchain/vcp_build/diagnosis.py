@@ -45,10 +45,21 @@ def compile_file(arguments: Sequence[str], output: Path, rules: Sequence[clang.R
     try:
         casts.compile_file(arguments, output, [warn_of_differences, *rules])
     except subprocess.CalledProcessError as failure:
-        if source not in failure.cmd or not Path(source).is_file():
-            raise  # The error is not in the source, or that cannot be read again.
-        import tempfile  # Most calls would spend time on this import for nothing.
+        if not Path(source).is_file():
+            raise  # It cannot be read again.
+        # Most calls would spend time on these imports for nothing.
+        import tempfile
 
+        from . import processor
+
+        expanded = ask_clang(*arguments, "-E")
+        answered = processor.answer_questions(expanded.stdout)
+        if expanded.returncode == 0 and answered != expanded.stdout:
+            say(f"compiling {source} again, with its questions about the processor written as C")
+            casts.compile_file(arguments, output, [warn_of_differences, *rules], answered)
+            return
+        if source not in failure.cmd:
+            raise  # The error is not in the source.
         with tempfile.TemporaryDirectory() as folder:
             if not (remedies := find_remedies(arguments, Path(folder))):
                 raise

@@ -20,7 +20,9 @@ TYPE = re.compile(r"\b(?:void|ptr|i\d+|float|double|fp128)\b|<")
 LOCAL = re.compile(r"%[\w.$]+")
 
 
-def compile_file(arguments: Sequence[str], output: Path, rules: Sequence[clang.Rule]) -> None:
+def compile_file(
+    arguments: Sequence[str], output: Path, rules: Sequence[clang.Rule], expanded: str = ""
+) -> None:
     """Compiles like order.compile_file, but again if the optimiser uncovers a cast call.
 
     LLVM would turn such a call into a trap, or pass the bits of a double as an integer.
@@ -33,7 +35,7 @@ def compile_file(arguments: Sequence[str], output: Path, rules: Sequence[clang.R
         prepared = re.sub(r'(\nattributes .*)("target-cpu")', rf"\1{THUNK}\2", module)
         return prepared
 
-    order.compile_file(arguments, output, [*rules, prepare])
+    order.compile_file(arguments, output, [*rules, prepare], expanded)
     # The code generator gives such names to its own adapters.
     if output.is_file() and b"_bitcast" in output.read_bytes():
         levels = [one for one in arguments if one.startswith("-O")]

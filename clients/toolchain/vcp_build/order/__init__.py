@@ -18,6 +18,7 @@ instructions, so the runs can change places.
 import gc
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from .. import clang, say
@@ -34,8 +35,13 @@ OPTIONS = [*LOCATION_OPTIONS, "-fno-delete-null-pointer-checks"]
 UNEXPECTED_IR = (AssertionError, LookupError, RecursionError, UnboundLocalError, ValueError)
 
 
-def compile_file(arguments: Sequence[str], output: Path, rules: Sequence[clang.Rule]) -> None:
-    """Compiles the file with which the arguments end, as `-x LANGUAGE FILE`, in GCC's order."""
+def compile_file(
+    arguments: Sequence[str], output: Path, rules: Sequence[clang.Rule], expanded: str = ""
+) -> None:
+    """Compiles the file with which the arguments end, as `-x LANGUAGE FILE`, in GCC's order.
+
+    If `expanded` is given, it takes the place of the file's preprocessed text.
+    """
     *options, _, language, file = arguments
     gc.disable()  # Instructions form no cycles, so collections would only take time.
     source = Source(options, language, file)
@@ -45,12 +51,13 @@ def compile_file(arguments: Sequence[str], output: Path, rules: Sequence[clang.R
         variables.initialise_shared_variables_later,
         *rules,
     ]
-    try:
-        clang.compile_file([*options, *OPTIONS, "-x", language, file], output, rules)
-    except HiddenByMacro:
-        with source.expanded() as path:
-            # The first attempt has printed clang's warnings.
-            clang.compile_file([*options, *OPTIONS, "-w", str(path)], output, rules)
+    if not expanded:
+        with suppress(HiddenByMacro):
+            clang.compile_file([*options, *OPTIONS, "-x", language, file], output, rules)
+            return
+    with source.expanded(expanded) as path:
+        # An earlier attempt has printed clang's warnings.
+        clang.compile_file([*options, *OPTIONS, "-w", str(path)], output, rules)
 
 
 def _reorder_module(text: str, source: Source) -> str:

@@ -132,11 +132,11 @@ class Source:
         }
 
     @contextmanager
-    def expanded(self) -> Iterator[Path]:
+    def expanded(self, text: str) -> Iterator[Path]:
         """Provides the preprocessed file, to which places refer from now on."""
         import tempfile  # Few files need it, and it would slow the start for all.
 
-        text = self._preprocess()
+        text = text or self._preprocess()
         self._files = {file: (text, lines) for file, lines in _index_lines(text).items()}
         self._can_expand, self._is_expanded = False, True
         with tempfile.TemporaryDirectory() as folder:
