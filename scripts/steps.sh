@@ -76,7 +76,7 @@ part units 3 'sandbox toolchain interpreters' check_inference
 part tiny 4 'model_suite with_tab' test_models 'vcp tab_core' models/{tiny,tiny/{inputs,numbers,recordings}}_suite.py
 
 step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
-generated=(toolchain/{driver,libc,linking,openmp,order,pointers,processor,torture,vectors}_suite.py)
+generated=(toolchain/{driver,headers,libc,linking,openmp,order,pointers,processor,torture,vectors}_suite.py)
 part projects 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
   test_toolchain vcp toolchain/build_suite.py
 part comparisons 6 vcp_build test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"

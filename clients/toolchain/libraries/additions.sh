@@ -27,6 +27,7 @@ build_additions() {
   sed -nE 's/^#define SYS_(\w+).*/[SYS_\1] = "\1",/p' "$musl/include/bits/syscall.h" >system_call_names.inc
   compile objects "${flags[@]}" -mbulk-memory -mbulk-memory-opt -- "$toolchain/glibc/memory.c"
   compile objects "${flags[@]}" -- "$toolchain"/{linux,glibc,glibc/*,openmp}/*.c
+  compile late-objects "${flags[@]}" -- "$toolchain"/late/*.c
   compile objects -isystem "$cxx/include" -isystem "$musl/include" -isystem "$builtin_headers" \
     -iquote "$cxx/libsupc++" -- "$toolchain/linux/unwind.cc" "$cxx/src/c++98/parallel_settings.cc"
   adapt_cxx

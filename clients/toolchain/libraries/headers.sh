@@ -53,7 +53,11 @@ adapt_headers() {
   # glibc leaves these names to programs.
   edit '/define HUGE /d; /pow10/d' include/math.h
   edit '/fgetln/d' include/stdio.h
+  edit 's/, optreset//' include/getopt.h
+  edit '/optreset/d' include/unistd.h
   edit '/define PAGE_SIZE/d; /bits\/limits.h/d' include/limits.h
+  # The first is for MIPS, and the others need the kernel's headers.
+  rm include/sys/cachectl.h include/{sys,bits}/{kd,soundcard,vt}.h
   extend_headers
   add_other_names
   adapt_get_time

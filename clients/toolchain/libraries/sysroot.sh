@@ -47,6 +47,7 @@ archive_libraries() {
     math-{{l,ll}{round,rint},fmax,fmin,ldexp}{,f,l}.o math-nextafterl.o
   llvm-ar-22 qcD lib/libstdc++.a "$cxx"/objects/{,*/}*.o
   llvm-ar-22 rD lib/libstdc++.a "$additions"/cxx-objects/*.o
+  llvm-ar-22 qcD lib/libvcp-late.a "$additions"/late-objects/*.o
   llvm-ar-22 qcD lib/libz.a "$zlib"/objects/*.o
   for name in m dl rt pthread util atomic gomp gcc stdc++fs; do llvm-ar-22 qcD "lib/lib$name.a"; done
 }

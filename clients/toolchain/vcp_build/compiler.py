@@ -217,4 +217,6 @@ def run(sysroot: Path, arguments: list[str], is_cxx: bool) -> None:
                 else linker.link_program
             )
             static = ["-Wl,-Bstatic"] if "-static" in arguments else []
+            if link is linker.link_program and not is_test:
+                inputs.append("-lvcp-late")
             link(sysroot, static + inputs, Path(command.output or "a.out"))
