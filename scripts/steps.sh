@@ -79,6 +79,8 @@ step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
 generated=(toolchain/{driver,headers,libc,linking,openmp,order,pointers,processor,torture,vectors}_suite.py)
 part projects 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
   test_toolchain vcp toolchain/build_suite.py
+part recipes 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
+  test_toolchain vcp toolchain/recipes_suite.py
 part comparisons 6 vcp_build test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
 part mesh 1 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/{exec,sweep}_suite.py
 
@@ -159,19 +161,19 @@ step toolchain 'C++ with exceptions, and Lua with setjmp'
 part - 3 'vcp_build clients/toolchain/ !examples/lua/' test_files toolchain/toolchain_suite.py
 
 step programs 'Real programs from vcp-build, compared with their native builds'
-part comparisons 15 vcp_build test_toolchain vcp toolchain/real_suite.py
-part mesh 5 'guide !docs/guides/existing-programs.md' test_toolchain "$mesh_programs" toolchain/real_mesh_suite.py
+part comparisons 15 vcp_build test_toolchain vcp toolchain/real/real_suite.py
+part mesh 5 'guide !docs/guides/existing-programs.md' test_toolchain "$mesh_programs" toolchain/real/real_mesh_suite.py
 
 step comparisons 'All generated comparisons of vcp-build with GCC, glibc and the processor'
 shares 4 tests 12 vcp_build test_exhaustively "${generated[@]}"
 
 step libraries 'GMP, GSL and bzip2 from vcp-build, with their own tests'
-part others 6 vcp_build test_toolchain vcp toolchain/libraries_suite.py -k='not test_a_library'
-part gmp 15 vcp_build test_toolchain vcp toolchain/libraries_suite.py -k='test_a_library and gmp'
-part gsl 15 vcp_build test_toolchain vcp toolchain/libraries_suite.py -k='test_a_library and not gmp'
+part others 6 vcp_build test_toolchain vcp toolchain/real/libraries_suite.py -k='not test_a_library'
+part gmp 15 vcp_build test_toolchain vcp toolchain/real/libraries_suite.py -k='test_a_library and gmp'
+part gsl 15 vcp_build test_toolchain vcp toolchain/real/libraries_suite.py -k='test_a_library and not gmp'
 
 step workflows 'make, GNU parallel and Snakemake over vcp exec, compared with native runs'
-part - 3 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/workflows_suite.py
+part - 3 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/real/workflows_suite.py
 
 step clusters 'Slurm, and the Helm chart on a Kubernetes API server'
 part - 3 'mesh !slurm' test_on_cluster clusters/{helm,slurm}_suite.py

@@ -8,9 +8,10 @@ make_toolchain_package() {
   local home=$tree/usr/share/vcp-build doc=$tree/usr/share/doc/vcp-build
   sysroot=$("$from/libraries/build")
   mkdir -p "$tree"/{DEBIAN,usr/bin} "$home/vcp_build" "$doc"
-  cp -r "$from"/{vcp-build,host} "$home"
+  cp -r "$from"/{vcp-build,host,recipes} "$home"
   tar -C "$from" --dereference --exclude=__pycache__ -c vcp_build | tar -C "$home" -x
   cp -r "$sysroot" "$home/sysroot"
+  basename "$sysroot" >"$home/sysroot/version" # The cached libraries of its users depend on this.
   rm -rf "$home"/sysroot/{finished,python/__pycache__}
   ln -s ../share/vcp-build/vcp-build "$tree/usr/bin"
   cp "$root/docs/guides/existing-programs.md" "$doc"
@@ -23,7 +24,7 @@ Section: devel
 Priority: optional
 Maintainer: The Ambient VCP authors <authors@ambient-vcp.invalid>
 Depends: clang-22, lld-22, llvm-22, libclang-rt-22-dev-wasm64, python3 (>= 3.11)
-Recommends: vcp, make
+Recommends: vcp, make, dpkg-dev
 Description: builds existing C and C++ programs as WebAssembly tasks
  vcp-build runs make, configure or CMake with a compiler and libraries for the
  sandbox of Ambient VCP, and compares the result with the native program.

@@ -18,7 +18,7 @@ if(vcp_project MATCHES "^/(usr|usr/local|opt|home)?$" OR vcp_project STREQUAL "$
 endif()
 
 # Find none of the machine's libraries, but those that the user built and names, the project's own
-# files, and the packages that ../vcp_build/packages.py offers.
+# files, and what ../vcp_build/packages.py offers.
 file(REAL_PATH "${CMAKE_CURRENT_LIST_DIR}/sysroot" vcp_sysroot)
 if(NOT vcp_packages) # CMake reads this file more than once.
   set(vcp_packages "${CMAKE_CURRENT_LIST_DIR}/packages")
@@ -27,6 +27,12 @@ if(NOT vcp_packages) # CMake reads this file more than once.
   list(APPEND CMAKE_SYSTEM_PREFIX_PATH ${CMAKE_FIND_ROOT_PATH})
   list(APPEND CMAKE_SYSTEM_IGNORE_PREFIX_PATH /)
   list(APPEND CMAKE_FIND_ROOT_PATH "${vcp_project}" "${CMAKE_BINARY_DIR}" "${vcp_packages}")
+  string(REPLACE ":" ";" vcp_libraries "$ENV{VCP_BUILD_PREFIXES}")
+  list(APPEND CMAKE_SYSTEM_PREFIX_PATH ${vcp_libraries})
+  list(APPEND CMAKE_FIND_ROOT_PATH ${vcp_libraries})
+  if(IS_DIRECTORY "$ENV{VCP_BUILD_NOTES}") # The summary reads there what CMake did not find.
+    file(APPEND "$ENV{VCP_BUILD_NOTES}/cmake" "${CMAKE_BINARY_DIR}\n")
+  endif()
 endif()
 set(CMAKE_FIND_USE_PACKAGE_REGISTRY OFF)
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)

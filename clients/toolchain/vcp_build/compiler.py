@@ -72,6 +72,12 @@ class Command:
 
 def parse(sysroot: Path, arguments: list[str], is_cxx: bool) -> Command:
     command, language, words = Command(), "none", iter(arguments)
+    # These must stay behind the project's folders, and behind the headers that wrap the system's.
+    implicit = [f"-L{one}/lib" for one in packages.prefixes()] + [
+        f"{option}{one}/include"
+        for one in (sysroot, *packages.prefixes())
+        for option in ("-I", "-isystem")
+    ]
     for word in words:
         group = [word, next(words, "")] if TAKES_A_VALUE.fullmatch(word) else [word]
         joined, suffix = "".join(group), Path(word).suffix
@@ -84,8 +90,8 @@ def parse(sysroot: Path, arguments: list[str], is_cxx: bool) -> Command:
             continue
         elif packages.names_hidden_folder(joined):
             record("folders", joined)
-        elif joined in (f"-I{sysroot}/include", f"-isystem{sysroot}/include"):
-            continue  # It must stay behind the headers that wrap it.
+        elif joined in implicit:
+            continue
         elif word.startswith("-o"):
             command.output = joined[2:]
         elif word.startswith("-x"):
@@ -121,10 +127,12 @@ def vector_macros(arguments: list[str]) -> list[str]:
 def system_options(sysroot: Path, is_cxx: bool) -> list[str]:
     folders = [*(["c++", "c++/backward"] if is_cxx else []), "additions", "."]
     headers = [*(str(sysroot / "include" / name) for name in folders), clang.BUILTIN_HEADERS]
+    headers += [f"{one}/include" for one in packages.prefixes()]
     return [
         *(f"-idirafter{path}" for path in headers),
         f"-imacros{sysroot}/include/additions/bits/predefined.h",
-        f"-ffile-prefix-map={sysroot}=/usr",  # Otherwise a module depends on the cache's path.
+        # Otherwise a module depends on the cache's path.
+        *(f"-ffile-prefix-map={one}=/usr" for one in (sysroot, *packages.prefixes())),
         *(gcc.FOR_BOOST if is_cxx else []),
     ]
 
@@ -151,12 +159,39 @@ def run(sysroot: Path, arguments: list[str], is_cxx: bool) -> None:
     record("compiled")
     arguments = ["-include" if one == "-include-pch" else one for one in expand(arguments)]
     is_test = any(is_probe(one) for one in arguments if not one.startswith("-"))
+    notes = os.environ.get("VCP_BUILD_NOTES", "")
     if is_test:
         os.environ.pop("VCP_BUILD_NOTES", None)  # The summary is about the project's own files.
+    command = parse(sysroot, arguments, is_cxx)
+    try:
+        execute(sysroot, arguments, command, is_cxx, is_test)
+    except subprocess.CalledProcessError:
+        os.environ["VCP_BUILD_NOTES"] = notes  # A test that fails can end the build too.
+        record_missing(sysroot, command)
+        raise
+
+
+def record_missing(sysroot: Path, command: Command) -> None:
+    """Notes the headers and libraries that a failed command asked for in vain."""
+    from .linking.options import LinkOptions
+
+    searched = [one for one in command.linked if one.startswith(("-l", "-L"))]
+    for one in LinkOptions(searched).inputs:
+        if one.word.startswith("-l"):
+            record("wanted", one.word[2:])
+    for source, language in command.sources.items():
+        if os.path.isfile(source):
+            options = [*command.options, *system_options(sysroot, "++" in language)]
+            for header in diagnosis.missing_headers([*options, "-x", language, source]):
+                record("headers", header)
+
+
+def execute(
+    sysroot: Path, arguments: list[str], command: Command, is_cxx: bool, is_test: bool
+) -> None:
     compile_file: Callable[[Sequence[str], Path, Sequence[clang.Rule]], None]
     compile_file = casts.compile_file if is_test else diagnosis.compile_file
     overriding = interposition.rules_for(arguments)
-    command = parse(sysroot, arguments, is_cxx)
     options = [*gcc.DEFAULTS, *vector_macros(arguments), *command.options]
     options += ["-D__VCP_PROBE"] if is_test else []  # See "Probes" in docs/internals/toolchain.md.
     if command.has_openmp:
@@ -181,7 +216,8 @@ def run(sysroot: Path, arguments: list[str], is_cxx: bool) -> None:
 
         subprocess.run([linker.LINKER, "--version"], check=True)
     elif {"-print-search-dirs", "--print-search-dirs"}.intersection(options):
-        print(f"programs: =\nlibraries: ={sysroot}/lib")
+        folders = ":".join(f"{one}/lib" for one in (sysroot, *packages.prefixes()))
+        print(f"programs: =\nlibraries: ={folders}")
     elif not files or {"-E", "-M", "-MM", "-S", "-fsyntax-only", "--version"}.intersection(options):
         options += system_options(sysroot, is_cxx or "c++" in command.sources.values())
         options += openmp.OPTIONS if command.has_openmp else []
@@ -217,6 +253,7 @@ def run(sysroot: Path, arguments: list[str], is_cxx: bool) -> None:
                 else linker.link_program
             )
             static = ["-Wl,-Bstatic"] if "-static" in arguments else []
+            inputs = packages.with_named_libraries(inputs)
             if link is linker.link_program and not is_test:
                 inputs.append("-lvcp-late")
             link(sysroot, static + inputs, Path(command.output or "a.out"))

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compiles one of a project's files, and asks clang again where the user needs to know more."""
 
+import os
 import re
 import subprocess
 from collections.abc import Sequence
@@ -117,10 +118,24 @@ def computes_with_wide_bit_field(module: str) -> bool:
     return any(not one[2] or is_wide(one[2], one[3]) for one in re.finditer(read + use, module))
 
 
+def missing_headers(arguments: Sequence[str]) -> list[str]:
+    """Returns them all, although an error names only the first."""
+    # These options bypass clang's driver, which would refuse them beside a project's -MD.
+    listing = ["-dependency-file", "-", "-MT", "-", "-MG", "-sys-header-deps"]
+    own = [word for one in listing for word in ("-Xclang", one)]
+    rule = ask_clang(*arguments, *own, "-fsyntax-only", "-Xclang", "-Eonly").stdout
+    return [one for one in rule.split() if one.endswith(".h") and not os.path.exists(one)]
+
+
 def explain_missing_header(errors: str) -> None:
+    from . import recipes  # Only a failure needs it.
+
+    offered = list(map(recipes.read, recipes.names()))
     for name in re.findall(r"'([^'\n]+)' file not found", errors):
         if name == "quadmath.h":
             say("warning: there is no quadmath.h, because __float128 lacks its precision here")
+        elif any(one.has_header(name) for one in offered):
+            continue  # The summary names the command that builds this library.
         elif header := packages.find_hidden_header(name):
             say(
                 f"warning: {header} is hidden, because it belongs to a native library. Build that "

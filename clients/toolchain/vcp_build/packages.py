@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Decides what a build sees of this machine's packages: Boost's headers and Eigen.
+"""Decides what a build sees: the libraries that it names, and this machine's Boost and Eigen.
 
-All other headers belong to native libraries, so /usr/include itself stays hidden.
+The machine's other headers belong to native libraries, so /usr/include itself stays hidden.
 """
 
 import os
@@ -10,6 +10,8 @@ from pathlib import Path
 
 from . import BuildError, say
 
+# The user names libraries in the first variable, and the build's tools get their folders.
+NAMES, PREFIXES = "VCP_BUILD_LIBRARIES", "VCP_BUILD_PREFIXES"
 OFFERED = ["include/boost", "include/eigen3", "share/eigen3", "share/pkgconfig/eigen3.pc"]
 HEADER_FOLDERS = ["/usr/local/include", "/usr/include/x86_64-linux-gnu", "/usr/include"]
 # These are empty, and exist only because projects still link with them.
@@ -18,6 +20,31 @@ BOOST_ADVICE = (
     "Only Boost's headers come from this machine. Build its compiled libraries from their sources "
     "with vcp-build, and name their folder with -L or CMAKE_PREFIX_PATH."
 )
+
+
+def named_libraries() -> list[str]:
+    return sorted(set(os.environ.get(NAMES, "").replace(",", " ").split()))
+
+
+def naming_command(further: list[str]) -> str:
+    return f"export {NAMES}={','.join(sorted({*named_libraries(), *further}))}"
+
+
+def prefixes() -> list[Path]:
+    return [Path(one) for one in os.environ.get(PREFIXES, "").split(os.pathsep) if one]
+
+
+def with_named_libraries(inputs: list[str]) -> list[str]:
+    """Adds their folders to a link, and what the used ones would bring along on Linux."""
+    words = {os.path.basename(word) for one in inputs for word in one.split(",")}
+    added = []
+    for prefix in prefixes():
+        added.append(f"-L{prefix}/lib")
+        archives = prefix.glob("lib/lib*.a")
+        if any(words & {one.name, f"-l{one.stem[3:]}", f"-l:{one.name}"} for one in archives):
+            added += map(str, sorted(prefix.glob("needed/*.a")))
+    # The switch may still be on, and these archives give only what is missing.
+    return [*inputs, "-Wl,--no-whole-archive", *added] if added else inputs
 
 
 def offer(root: Path) -> None:

@@ -10,7 +10,20 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import HOME, BuildError, clang, linker, packages, runner, sandbox, summary, tree
+from . import (
+    HOME,
+    BuildError,
+    cache,
+    clang,
+    library,
+    linker,
+    packages,
+    recipes,
+    runner,
+    sandbox,
+    say,
+    summary,
+)
 
 PACKAGES = "clang-22 lld-22 llvm-22 libclang-rt-22-dev-wasm64"
 C_COMPILERS = ("cc", "gcc", "clang", "c99")
@@ -26,6 +39,12 @@ TOOL_VARIABLES = {
 }
 # These would lead the compiler to the machine's own headers and libraries.
 REMOVED_VARIABLES = ("CPATH", "C_INCLUDE_PATH", "CPLUS_INCLUDE_PATH", "LIBRARY_PATH")
+LIBRARY_USAGE = """usage: vcp-build library NAME...
+
+Builds libraries from Debian 12's sources into the cache, and prints their folders. A build sees
+those that it names, as in `export VCP_BUILD_LIBRARIES=bzip2,liblzma`.
+
+The names are {}."""
 
 
 def find_sysroot() -> Path:
@@ -79,40 +98,49 @@ def tool_files(sysroot: Path, tools: Path) -> dict[str, str]:
 
 def install_tools(sysroot: Path) -> Path:
     """Returns a lasting folder with the tools, since build systems remember their paths."""
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache").absolute()
-    inputs = tool_files(sysroot, cache), packages.OFFERED, os.uname().machine
+    inputs = tool_files(sysroot, cache.folder()), packages.OFFERED, os.uname().machine
     key = hashlib.sha256(repr(inputs).encode()).hexdigest()[:16]
-    tools = cache / tree.CACHE / f"tools-{key}"
-    if not tools.exists():
-        tools.parent.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=tools.parent) as scratch:
-            new = Path(scratch, "tools")
-            new.mkdir()
-            for name, text in tool_files(sysroot, tools).items():
-                (new / name).write_text(text)
-                (new / name).chmod(0o755)
-            (new / "sysroot").symlink_to(sysroot)
-            packages.offer(new / "packages")
-            for description in list(new.glob("BoostConfig*")):
-                description.rename(new / "packages/usr" / description.name)
-            subprocess.run(
-                [clang.CLANG, "-O1", "-shared", "-fPIC", "exec.c", "native.c", "-o", "exec.so"],
-                cwd=new,
-                check=True,
-            )
-            try:
-                new.rename(tools)
-            except OSError:
-                if not tools.exists():  # Otherwise another build was faster.
-                    raise
-    return tools
+    tools = cache.folder() / f"tools-{key}"
+
+    def fill(new: Path) -> None:
+        for name, text in tool_files(sysroot, tools).items():
+            (new / name).write_text(text)
+            (new / name).chmod(0o755)
+        (new / "sysroot").symlink_to(sysroot)
+        packages.offer(new / "packages")
+        for description in list(new.glob("BoostConfig*")):
+            description.rename(new / "packages/usr" / description.name)
+        subprocess.run(
+            [clang.CLANG, "-O1", "-shared", "-fPIC", "exec.c", "native.c", "-o", "exec.so"],
+            cwd=new,
+            check=True,
+        )
+
+    return cache.make_once(tools, fill)
 
 
-def environment(sysroot: Path, tools: Path) -> dict[str, str]:
+def build_libraries(names: list[str]) -> int:
+    """Does `vcp-build library`, which prints the folder of each library."""
+    if not names or {"-h", "--help"}.intersection(names):
+        print(LIBRARY_USAGE.format(", ".join(recipes.names())))
+        return 0
+    for name in names:
+        recipes.read(name)  # A wrong name is reported before any long work.
+    sysroot = find_sysroot()
+    for name in names:
+        print(library.provide(name, sysroot), flush=True)
+    if not set(names) <= set(packages.named_libraries()):
+        say(f"to use {', '.join(names)} in a build: {packages.naming_command(names)}")
+    return 0
+
+
+def environment(sysroot: Path, tools: Path, libraries: list[Path]) -> dict[str, str]:
+    descriptions = [f"{one}/lib/pkgconfig" for one in (sysroot, *libraries)]
     return {name: value for name, value in os.environ.items() if name not in REMOVED_VARIABLES} | {
         "PATH": f"{tools}:{os.environ['PATH']}",
         **{name: str(tools / tool) for name, tool in TOOL_VARIABLES.items()},
-        "PKG_CONFIG_LIBDIR": f"{sysroot}/lib/pkgconfig:{tools}/packages/usr/share/pkgconfig",
+        "PKG_CONFIG_LIBDIR": ":".join([*descriptions, f"{tools}/packages/usr/share/pkgconfig"]),
+        packages.PREFIXES: os.pathsep.join(map(str, libraries)),
         "CMAKE_TOOLCHAIN_FILE": str(tools / "toolchain.cmake"),
         "CONFIG_SITE": str(tools / "config.site"),
         "LD_PRELOAD": f"{tools}/exec.so {os.environ.get('LD_PRELOAD', '')}".strip(),
@@ -126,8 +154,13 @@ def run(command: list[str]) -> int:
         raise BuildError(f"there is no command {command[0]}; see vcp-build --help")
     if any(Path(word).name == "configure" for word in command[:2]):
         sandbox.find_vcp()
+    try:
+        named = [recipes.read(name) for name in packages.named_libraries()]
+    except BuildError as error:
+        raise BuildError(f"{packages.NAMES} is wrong: {error}") from None
     sysroot = find_sysroot()
-    variables = environment(sysroot, install_tools(sysroot))
+    libraries = [library.provide(one.name, sysroot) for one in named]
+    variables = environment(sysroot, install_tools(sysroot), libraries)
     with tempfile.TemporaryDirectory() as folder:
         closing = summary.Summary(Path(folder), command)
         variables |= runner.starting_state(variables) | {"VCP_BUILD_NOTES": folder}

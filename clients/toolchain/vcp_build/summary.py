@@ -10,7 +10,7 @@ import re
 import time
 from pathlib import Path
 
-from . import is_probe, packages, say, tree
+from . import is_probe, packages, recipes, say, tree
 
 BUILDS = re.compile(r"(make|cmake|ninja|meson compile)\b(?!.*(clean|install|test|check))")
 # CC_FOR_BUILD marks its programs with this, since they are meant to be native.
@@ -24,11 +24,13 @@ class Summary:
         self.folder = folder
         self.command = command
         self.start = folder.stat().st_mtime
+        self.recipes = list(map(recipes.read, recipes.names()))
 
     def show(self, has_failed: bool, repeats_warnings: bool) -> None:
         native = self.native_builds()
         warnings = self.notes("warnings") if repeats_warnings else []
         warnings += [*self.dropped_folders(has_failed), *self.missed_libraries(), *native]
+        warnings += self.library_warnings(has_failed)
         log = autoconf_log() if self.is_new(Path("config.log")) else []
         if doubts := self.notes("failures") + guesses(log):
             heading = "these tests could not run, so their results may differ from Linux's:"
@@ -48,6 +50,9 @@ class Summary:
         notes = os.fsdecode(path.read_bytes()).split("\0")[:-1] if path.exists() else []
         return list(dict.fromkeys(notes))
 
+    def words(self, kind: str) -> list[str]:
+        return " ".join(self.notes(kind)).split()
+
     def is_new(self, path: Path) -> bool:
         try:
             return self.start < path.stat().st_mtime <= time.time()
@@ -65,14 +70,56 @@ class Summary:
         ]
 
     def missed_libraries(self) -> list[str]:
-        words = " ".join(self.notes("libraries")).split()
-        if not (names := sorted({one for one in words if one[0].isalpha()})):
+        unknown = (one for one in self.words("libraries") if not self.offered([one], []))
+        if not (names := sorted({one for one in unknown if one[0].isalpha()})):
             return []
         return [
             f"pkg-config finds {', '.join(names)} only for a native build. A program that does "
             "without a library may give other results, so build that with vcp-build too, and name "
             "it with PKG_CONFIG_PATH."
         ]
+
+    def offered(self, words: list[str], headers: list[str]) -> list[str]:
+        """Returns the libraries of `vcp-build library` that have one of these names or headers."""
+        return [
+            one.name
+            for one in self.recipes
+            if any(map(one.is_called, words)) or any(map(one.has_header, headers))
+        ]
+
+    def library_warnings(self, has_failed: bool) -> list[str]:
+        named = packages.named_libraries()
+        warnings = [one.warning for one in self.recipes if one.name in named and one.warning]
+        if has_failed:
+            words = self.words("wanted") + self.missed_by_cmake() + self.missed_by_meson()
+            wanted = self.offered(words, self.notes("headers"))
+            finding = "the build looked in vain for {}. If that is why it failed,"
+        else:
+            wanted = self.offered(self.words("libraries"), [])
+            finding = (
+                "pkg-config finds {} only for a native build. A program that does without a "
+                "library may give other results, so"
+            )
+        if names := [one for one in wanted if one not in named]:
+            warnings.append(
+                f"{finding.format(', '.join(names))} build again after:\n"
+                f"  vcp-build library {' '.join(names)}\n  {packages.naming_command(names)}"
+            )
+        return warnings
+
+    def missed_by_cmake(self) -> list[str]:
+        """Returns the words in the names of variables such as BZIP2_INCLUDE_DIR."""
+        note = self.folder / "cmake"  # CMake cannot write a zero byte, so this has lines.
+        folders = set(os.fsdecode(note.read_bytes()).splitlines()) if note.exists() else set()
+        caches = (Path(one, "CMakeCache.txt") for one in folders)
+        text = "".join(one.read_text(errors="replace") for one in caches if one.is_file())
+        return "_".join(re.findall(r"^(\w+):\w+=.*-NOTFOUND$", text, re.M)).split("_")
+
+    def missed_by_meson(self) -> list[str]:
+        """Returns the static libraries, which Meson looks for without asking the linker."""
+        logs = (Path(one, "meson-logs/meson-log.txt") for one in [".", *self.command])
+        text = "".join(one.read_text(errors="replace") for one in logs if self.is_new(one))
+        return re.findall(r"library '(\w+)' not found", text)
 
     def native_builds(self) -> list[str]:
         # A script that merely tests a compiler deletes its files afterwards.

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Real programs from Debian 12's source packages, built in the cache natively and with vcp-build.
 
-The real_*suite.py files test them, and bench/sandbox/programs.py measures them.
+The suites in real/ test them, and bench/sandbox/programs.py measures them.
 """
 
 import hashlib
@@ -9,6 +9,7 @@ import random
 import shlex
 import shutil
 import subprocess
+import sys
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -21,6 +22,10 @@ VCP_BUILD = TOOLCHAIN / "vcp-build"
 PLACE = CACHE / "real-programs"
 CMAKE = "cmake -B out -DCMAKE_BUILD_TYPE=Release; cmake --build out --target"
 
+sys.path.insert(0, str(TOOLCHAIN))
+
+from vcp_build import debian  # noqa: E402
+
 
 @dataclass(frozen=True)
 class Program:
@@ -31,6 +36,9 @@ class Program:
     times: str = r"\A(?!)"  # Matches the lines that report time or memory.
     code: int = 0
     patched: bool = False  # Whether it gets Debian's patches.
+    libraries: str = ""  # These are from `vcp-build library`.
+    needs: "Program | None" = None  # Its folder is beside this program's.
+    also_reads: str = ""  # These are files that no argument names.
 
     @property
     def arguments(self) -> list[str]:
@@ -38,7 +46,8 @@ class Program:
 
     @property
     def files(self) -> list[str]:
-        return [one for one in self.arguments if inputs() / one in inputs().iterdir()]
+        named = [one for one in self.arguments if inputs() / one in inputs().iterdir()]
+        return named + self.also_reads.split()
 
 
 NAMED = [
@@ -91,29 +100,14 @@ FURTHER = [
 
 
 def unpack(program: Program, folder: Path) -> None:
-    downloads = PLACE / "downloads"
-    if not list(downloads.glob(f"{program.package}_*.dsc")):
-        # source_of prepares apt's lists, but keeps neither the archive nor Debian's patches.
-        downloads.mkdir(exist_ok=True)
-        script = '. "$0" && source_of bookworm "$1" "$1" && rm -r "$1"'
-        succeed("bash", "-c", script, ROOT / "scripts/wasi.sh", program.package, cwd=downloads)
-        lists = downloads / "apt/bookworm"
-        settings = {
-            "Etc::sourcelist": lists / "sources.list",
-            "Etc::sourceparts": "/dev/null",
-            "State::lists": lists / "lists",
-            "Cache": lists / "cache",
-        }
-        apt = ["apt-get", *(f"-oDir::{name}={value}" for name, value in settings.items())]
-        succeed(*apt, "source", "--download-only", program.package, cwd=downloads)
-    [description] = downloads.glob(f"{program.package}_*.dsc")
-    patches = [] if program.patched else ["--skip-debianization"]
-    succeed("dpkg-source", "--no-copy", *patches, "--extract", description, folder)
+    debian.unpack_source(program.package, folder, program.patched)
 
 
 def _build(program: Program, kind: str, prefix: list[str], version: str) -> Path:
     folder = PLACE / kind / program.package
     stamp, wanted = folder / "built-with", f"{program.steps} {program.patched} {version}"
+    if program.needs:
+        _build(program.needs, kind, prefix, version)
     with locked(folder):
         if not stamp.exists() or stamp.read_text() != wanted:
             shutil.rmtree(folder, ignore_errors=True)
@@ -130,7 +124,8 @@ def native(program: Program) -> Path:
 
 def toolchain_version() -> str:
     sysroot = subprocess.check_output([TOOLCHAIN / "libraries/build"], timeout=3600)
-    driver = sorted([*TOOLCHAIN.glob("vcp_build/**/*.py"), *TOOLCHAIN.glob("host/*")])
+    patterns = "vcp_build/**/*.py", "host/*", "recipes/*"
+    driver = sorted(one for pattern in patterns for one in TOOLCHAIN.glob(pattern))
     version = hashlib.sha256(
         sysroot + b"".join(one.read_bytes() for one in driver if one.stem != "compare")
     )
@@ -138,7 +133,8 @@ def toolchain_version() -> str:
 
 
 def module(program: Program) -> Path:
-    return _build(program, "sandbox", [str(VCP_BUILD)], toolchain_version())
+    prefix = ["env", f"VCP_BUILD_LIBRARIES={program.libraries}", str(VCP_BUILD)]
+    return _build(program, "sandbox", prefix, program.libraries + toolchain_version())
 
 
 def earlier_module(program: Program, vcp_build: Path) -> Path:

@@ -11,7 +11,7 @@ import pytest
 from harness.tools.packages import CACHE
 from manual.pages import ROOT
 from manual.reader import Reader
-from toolchain.real_programs import FURTHER, NAMED, PLACE, Program, inputs, module, native
+from toolchain.real_programs import NAMED, Program, debian, inputs, module, native
 
 pytestmark = pytest.mark.usefixtures("terminal")
 
@@ -58,9 +58,9 @@ def test_a_verified_task_gives_native_output(
 
 
 def test_the_guide(programs: Any, start_daemon: Any, start_node: Any, tmp_path: Path) -> None:
-    module(next(one for one in FURTHER if one.package == "picosat"))  # This fetches the archive.
+    archive = debian.download_source("picosat") / "picosat_965.orig.tar.gz"
     reader = Reader(programs, start_daemon(), start_node, tmp_path)
     reader.env["XDG_CACHE_HOME"] = str(CACHE.parent)
-    reader.has("picosat_965.orig.tar.gz", PLACE / "downloads/picosat_965.orig.tar.gz")
+    reader.has(archive.name, archive)
     (reader.checkout / "scripts").symlink_to(ROOT / "scripts")
     reader.follow("docs/guides/existing-programs.md")
