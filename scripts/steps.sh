@@ -82,7 +82,7 @@ part projects 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-pr
 part recipes 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
   test_toolchain vcp toolchain/recipes_suite.py
 part comparisons 6 vcp_build test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
-part mesh 1 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/{exec,sweep}_suite.py
+part mesh 1 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/{exec,loading,seeking,sweep}_suite.py
 
 # --- The further steps of --long
 

@@ -42,7 +42,7 @@ archive_libraries() {
   # ../glibc and ../linux define these, except fgetln, which Linux lacks.
   llvm-ar-22 dD lib/libc.a prng-{rand,rand_r,random}.o stdlib-qsort{,_nr}.o misc-getopt{,_long}.o \
     stdio-{vsprintf,popen}.o string-mem{cpy,move,set,cmp}.o process-{system,fork,posix_spawn}.o \
-    stdlib-ato{l,ll}.o ldso-dlopen.o unistd-alarm.o math-{log10,log10f,sqrt,sqrtf,floor,rint}.o
+    stdlib-ato{l,ll}.o ldso-dl{open,sym,close}.o misc-dl.o unistd-alarm.o math-{log10,log10f,sqrt,sqrtf,floor,rint}.o
   llvm-ar-22 dD lib/libc.a stdlib-{f,g}cvt.o stdio-fgetln.o search-t{delete,walk}.o time-{gmtime,asctime_r}.o prng-{{d,l,m,s}rand,seed,lcong}48.o \
     math-{{l,ll}{round,rint},fmax,fmin,ldexp}{,f,l}.o math-nextafterl.o
   llvm-ar-22 qcD lib/libstdc++.a "$cxx"/objects/{,*/}*.o

@@ -64,6 +64,14 @@ static long duplicate_onto(int from, unsigned to) {
   return add_descriptor(file_of(from), to);
 }
 
+/// Returns the error for a position in a stream, which may be a file on the user's machine.
+static long refuse_position(const File* file, long error) {
+  const bool is_output =
+      file == streams + 1 || (file == streams + 2 && file->host == streams[1].host);
+  if (is_output && is_journal_extended) note(FAILED_TO_SEEK, "");
+  return error;
+}
+
 static long use_device(int device, bool writes, struct iovec part) {
   if (writes) return part.iov_len;
   if (device == DEV_NULL) return 0;
@@ -86,7 +94,7 @@ static long transfer(File* file, bool writes, const struct iovec* parts, int cou
     note(WANTS_INPUT, "");
     wasi_proc_exit(0);
   }
-  if (offset && !file->path && has_journal()) return -ESPIPE;
+  if (offset && !file->path && has_journal()) return refuse_position(file, -ESPIPE);
   WasiBuffer buffers[count + 1];
   for (int i = 0; i < count; ++i)
     buffers[i] = (WasiBuffer){AT(parts[i].iov_base), parts[i].iov_len};
@@ -125,7 +133,7 @@ static long seek(File* file, long offset, int whence) {
     TRAP("the program called rewind or fseek on standard input; pass the input with --file");
   }
   was_input_measured |= file == streams && whence == SEEK_END;
-  if (!file->path) return -ESPIPE;
+  if (!file->path) return refuse_position(file, -ESPIPE);
   if (file->flags & O_DIRECTORY) return file->next_entry = offset;
   long position;
   return from_wasi(wasi_fd_seek(file->host, offset, whence, AT(&position))) ?: position;
@@ -167,7 +175,8 @@ static long file_status(const File* file, struct stat* result) {
 
 static long resize(const File* file, long size) {
   if (!file) return -EBADF;
-  return file->path ? from_wasi(wasi_fd_filestat_set_size(file->host, size)) : -EINVAL;
+  if (!file->path) return refuse_position(file, -EINVAL);
+  return from_wasi(wasi_fd_filestat_set_size(file->host, size));
 }
 
 static long read_entry(File* file, struct dirent* result, size_t room) {

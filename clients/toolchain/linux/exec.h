@@ -95,8 +95,15 @@ static void apply_setting(char letter, char* text, char** arguments) {
     case 'P':
       is_local_input_a_pipe = true;
       break;
+    case 'X':
+      is_journal_extended = true;
+      break;
+    case 'O':
+      streams[1].path = "/out/.vcp/stdout";
+      break;
     case 'J':
       streams[2].host = streams[1].host;
+      streams[2].path = streams[1].path;
       break;
   }
 }
@@ -169,6 +176,7 @@ static void note_number(Event event, unsigned long number) {
 static void end_exec(void) {
   if (!has_journal()) return;
   if (streams->path) note_number(INPUT_POSITION, seek(streams, 0, SEEK_CUR));
+  if (streams[1].path) note_number(OUTPUT_POSITION, seek(streams + 1, 0, SEEK_CUR));
   collect_entries("", &entries_at_end);
   twalk(entries_at_start, note_if_deleted);
   twalk(entries_at_end, note_if_made);

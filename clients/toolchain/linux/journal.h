@@ -19,7 +19,14 @@ typedef enum {
   MADE_LINK = 'S',
   WANTS_INPUT = 'I',
   INPUT_POSITION = 'P',
+  // Release 0.6.0 of `vcp exec` would refuse these, so they are written only on request.
+  MISSED_LIBRARY = 'O',
+  MISSED_SYMBOL = 'Y',
+  FAILED_TO_SEEK = 'F',
+  OUTPUT_POSITION = 'E',
 } Event;
+
+static bool is_journal_extended;
 
 static int journal = -1;    ///< WASI's descriptor.
 static void* noted_events;  ///< A search tree, so that each is written once.
@@ -61,5 +68,11 @@ static int compare_inodes(const void* a, const void* b) { return (a > b) - (a < 
 /// Notes a variable that getenv did not find.
 void __vcp_note_variable(const char* name) { note(READ_VARIABLE, name); }
 
-/// Tells `vcp exec`, by its name alone, that the module can write this version of the journal.
+/// Notes a symbol that dlsym did not find.
+void __vcp_note_symbol(const char* name) {
+  if (is_journal_extended) note(MISSED_SYMBOL, name);
+}
+
+// These tell `vcp exec`, by their names alone, which versions of the journal the module can write.
+__attribute__((export_name("vcp_journal_2"))) void __vcp_extended_journal_version(void) {}
 __attribute__((export_name("vcp_journal_1"))) void __vcp_journal_version(void) {}

@@ -116,6 +116,22 @@ static long check_exists(Path path) {
   return path_status(path, AT_SYMLINK_NOFOLLOW, &(struct stat){});
 }
 
+/// Returns whether the sandbox has a file that dlopen would load, and notes it for `vcp exec`.
+bool __vcp_find_library(const char* name) {
+  // Only `vcp exec` knows the program's own folder.
+  const bool is_beside_program = !strncmp(name, "$ORIGIN/", 8) || !strncmp(name, "${ORIGIN}/", 10);
+  if (is_beside_program) {
+    if (is_journal_extended)
+      note(MISSED_LIBRARY, strchr(name, '/') + strspn(strchr(name, '/'), "/"));
+    return false;
+  }
+  const Path path = resolve(AT_FDCWD, name);
+  note(is_journal_extended ? MISSED_LIBRARY : LOOKED_AT, path.text);
+  WasiStatus status;
+  return after_reading(wasi_path_filestat_get(root, true, RELATIVE(path), AT(&status))) == 0 &&
+         status.type == WASI_FILE;
+}
+
 static long make_directory(Path path) {
   if (check_exists(path) == 0) return -EEXIST;
   return after_writing(wasi_path_create_directory(root, RELATIVE(path)), &path);

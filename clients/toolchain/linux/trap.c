@@ -2,7 +2,6 @@
 // Traps, and the functions whose system calls would not tell the user what the program wanted.
 #include "trap.h"
 
-#include <dlfcn.h>
 #include <pthread.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -28,7 +27,6 @@ void __vcp_trap(const char* const* parts) {
 int system(const char* command) { UNSUPPORTED("system"); }
 FILE* popen(const char* command, const char* mode) { UNSUPPORTED("popen"); }
 pid_t fork(void) { UNSUPPORTED("fork"); }
-void* dlopen(const char* file, int flags) { UNSUPPORTED("dlopen"); }
 int pthread_cancel(pthread_t thread) { UNSUPPORTED("pthread_cancel"); }
 
 int posix_spawn(pid_t* process, const char* path, const posix_spawn_file_actions_t* actions,

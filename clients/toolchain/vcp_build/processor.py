@@ -200,7 +200,8 @@ class Statement:
         found = re.fullmatch(r"(cpuid|xgetbv|xchg|mov|xor|and|or|pushf?|popf?)([lq]?)", name)
         if not found:
             raise Untranslatable
-        is_narrow = f"({' || '.join([str(int(found[2] == 'l')), *(it.is_narrow for it in places)])})"
+        conditions = [str(int(found[2] == "l")), *(one.is_narrow for one in places)]
+        is_narrow = f"({' || '.join(conditions)})"
         match found[1], places:
             case "cpuid", []:
                 return "__vcp_cpuid(__vcp_slots);"

@@ -10,13 +10,14 @@
 #include "api/print.hpp"
 #include "base/files/files.hpp"
 #include "base/files/folder_entry.hpp"
-#include "base/files/output_file.hpp"
 #include "base/output/warning.hpp"
 #include "local_changes.hpp"
 #include "mesh.hpp"
+#include "origin_check.hpp"
 #include "piped_arguments.hpp"
 #include "released_words.hpp"
 #include "sandbox_files.hpp"
+#include "standard_output.hpp"
 #include "tasks/advice.hpp"
 #include "tasks/doubt.hpp"
 #include "tasks/run_ids.hpp"
@@ -25,7 +26,6 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/text/released_words.hpp"
-#include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/task_spec.hpp"
 #include "verdict.hpp"
@@ -145,29 +145,12 @@ class Execution {
     if (!is_completed(task) || !task.result) return failure_of(task);
     auto result = download_result(session_, task, snapshot.rules.folder(), has_journal_);
     if (!result) return about(task, result.error());
-    Attempt attempt{std::move(snapshot), std::move(task), *std::move(result)};
-    if (!call_.accept.empty()) VCP_TRY(check_origin(attempt));
-    return attempt;
-  }
-
-  /// Fails if the task of --accept cannot stand for this call.
-  Result<> check_origin(const Attempt& attempt) {
-    const auto& [snapshot, task, result] = attempt;
-    const std::string route = "/tasks/" + client::percent_encode(task.task_id);
-    VCP_TRY_ASSIGN(auto origin, fetch<TaskOrigin>(session_, route));
-    // The loader of packages comes before the user's arguments.
-    if (!call_.packages.empty() && !origin.argv.empty()) origin.argv.erase(origin.argv.begin());
-    if (origin.module_id != module_.module_id || origin.argv != call_.task.argv)
-      return about(task, {Code::conflict, "it ran another module, or had other arguments"});
-    // A fingerprint is exact, whereas this relies on the clocks of two machines.
-    if (call_.accept.contains('@')) return {};
-    const Time submitted = parse_rfc3339(origin.created_at).value_or(Time());
-    for (const auto& [path, stamp] : stamps_that_matter(snapshot, result)) {
-      if (std::chrono::floor<Duration>(stamp.changed) <= submitted) continue;
-      const std::string name = snapshot.rules.shown(path);
-      return about(task, {Code::conflict, name + " has changed since it was submitted"});
+    if (!call_.accept.empty()) {
+      const auto checked =
+          check_origin(session_, call_, module_.module_id, task.task_id, snapshot, *result);
+      if (!checked) return about(task, checked.error());
     }
-    return {};
+    return Attempt{std::move(snapshot), std::move(task), *std::move(result)};
   }
 
   Result<TaskInfo> submit(Snapshot& snapshot, const std::optional<Content>& input) {
@@ -177,8 +160,9 @@ class Execution {
     const bool may_repeat = !task.memory_mb || (!has_journal_ && input_.is_withheld());
     if (may_repeat && !task.seed && !task.reuse) task.seed = shared_seed_;
     VCP_TRY(RunResolver(session_).resolve(task));
+    const bool is_extended = std::ranges::count(module_.exports, kExtendedJournalExport) > 0;
     VCP_TRY_ASSIGN(const SandboxFiles files,
-                   has_journal_ ? lay_out_with_setup(session_, snapshot, input_, task)
+                   has_journal_ ? lay_out_with_setup(session_, snapshot, input_, is_extended, task)
                                 : lay_out_at_root(session_, snapshot, task));
     if (!has_journal_) warn_of_unsent_files(snapshot, mesh_.limits());
     std::vector<LocalFile> packages;
@@ -248,6 +232,7 @@ class Execution {
       print_warning("discarded as temporary, unless --writes names them: " + list_names(dropped));
     if (task.result->memory_refused) print_warning(kMemoryRefused);
     warn_of_renamed_pipes(call_, result);
+    warn_of_failed_seek(result.journal);
     warn_if_doubtful(session_, task);
     if (const auto written = write_streams(task, result); !written)
       return about(task, written.error());
@@ -257,7 +242,7 @@ class Execution {
   Result<> write_streams(const TaskInfo& task, const TaskResult& result) {
     if (has_journal_) {
       std::cerr << result.errors;
-      return OutputFile("-").write(result.output);
+      return write_output(result);
     }
     std::cerr << shown_log(task);
     VCP_TRY(save(session_, "/tasks/" + task.task_id + "/output", {}));

@@ -181,14 +181,32 @@ void check_aliases(const PathRules& rules, const TaskResult& result, GuessCheck&
   }
 }
 
+/// Finds the code that a local run might have loaded. Sending it would not help.
+void check_loading(const std::string& module, const PathRules& rules, const Journal& journal,
+                   GuessCheck& check) {
+  const std::string origin = parent_of(real_path(path_in(rules.folder(), module)));
+  for (const std::string& name : journal.missed_libraries) {
+    const std::string path = name.starts_with('/') ? name : with_slash(origin) + name;
+    if (!FileStamp::of(path).value_or(FileStamp()).is_file()) continue;
+    check.faults.insert("the program called dlopen for " +
+                        shell_word(rules.shown(path_in("/", path))) +
+                        ", which cannot work in the sandbox; link that code into the program");
+  }
+  for (const std::string& name : journal.missed_symbols)
+    check.warnings.insert("the program asked dlsym for " + shell_word(name) +
+                          ", but a module has no symbols to find");
+}
+
 }  // namespace
 
-GuessCheck check_guess(const Snapshot& snapshot, const TaskResult& result, ServerLimits& limits) {
+GuessCheck check_guess(const std::string& module, const Snapshot& snapshot,
+                       const TaskResult& result, ServerLimits& limits) {
   const Journal& journal = result.journal;
   GuessCheck check;
   Comparison comparison(snapshot, limits, check);
   for (const Access& access : journal.accesses) comparison.compare(access);
   check_aliases(snapshot.rules, result, check);
+  check_loading(module, snapshot.rules, journal, check);
   for (const std::string& name : journal.missed_variables) {
     if (is_machine_variable(name) || std::getenv(name.c_str()) == nullptr) continue;
     check.warnings.insert("the program asked for the variable " + name +

@@ -18,7 +18,7 @@ struct GuessCheck {
 
 /// Checks that each path at which the program looked was the same in the sandbox as on this
 /// machine. If so, a local run would have taken the same steps. This opens no file.
-[[nodiscard]] GuessCheck check_guess(const Snapshot& snapshot, const TaskResult& result,
-                                     ServerLimits& limits);
+[[nodiscard]] GuessCheck check_guess(const std::string& module, const Snapshot& snapshot,
+                                     const TaskResult& result, ServerLimits& limits);
 
 }  // namespace vcp::cli::exec

@@ -41,6 +41,18 @@ bool add_record(Journal& journal, char letter, std::string_view text) {
     case 'P':
       journal.input_position = parse_number(text);
       return journal.input_position.has_value();
+    case 'O':
+      journal.missed_libraries.emplace_back(text);
+      return true;
+    case 'Y':
+      journal.missed_symbols.emplace_back(text);
+      return true;
+    case 'F':
+      journal.failed_to_seek = true;
+      return text.empty();
+    case 'E':
+      journal.output_position = parse_number(text);
+      return journal.output_position.has_value();
     default:
       return false;
   }

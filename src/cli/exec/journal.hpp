@@ -16,6 +16,8 @@ namespace vcp::cli::exec {
 
 /// A module that can write a journal has an export of this name.
 inline constexpr std::string_view kJournalExport = "vcp_journal_1";
+/// One that also has this export understands the settings X and O.
+inline constexpr std::string_view kExtendedJournalExport = "vcp_journal_2";
 
 struct Access {
   enum class Kind : char {
@@ -32,12 +34,16 @@ struct Access {
 struct Journal {
   std::vector<Access> accesses;
   std::vector<std::string> missed_variables;
+  std::vector<std::string> missed_libraries;  ///< absolute, or relative to the module's folder
+  std::vector<std::string> missed_symbols;
   // The paths in these three sets are absolute and normal.
   std::set<std::string> deleted;
   std::set<std::string> made_folders;
   std::set<std::string> made_links;
   bool wants_input = false;  ///< The program stopped, because its input was withheld.
   std::optional<std::uint64_t> input_position;
+  std::optional<std::uint64_t> output_position;
+  bool failed_to_seek = false;  ///< in standard output
 };
 
 /// Parses an untrusted journal.

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "base/output/warning.hpp"
+#include "standard_output.hpp"
 #include "tasks/task_files.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/try.hpp"
@@ -73,7 +74,8 @@ std::string tool_name(const std::string& module) {
 }
 
 Result<SandboxFiles> lay_out_with_setup(Session& session, Snapshot& snapshot,
-                                        const StandardInput& input, Submission& task) {
+                                        const StandardInput& input, bool is_extended,
+                                        Submission& task) {
   VCP_TRY_ASSIGN(SandboxFiles files, send_snapshot(session, snapshot));
   const std::string& folder = snapshot.rules.folder();
   std::string setup = setting('N', tool_name(task.module));
@@ -88,6 +90,7 @@ Result<SandboxFiles> lay_out_with_setup(Session& session, Snapshot& snapshot,
     files[".vcp/stdin"] = *content;
     setup += setting('I', "/.vcp/stdin");
   }
+  if (is_extended) setup += setting('X') + (is_output_an_empty_file() ? setting('O') : "");
   const auto output = FileStamp::of(STDOUT_FILENO);
   if (output && output->is_same_file(FileStamp::of(STDERR_FILENO))) setup += setting('J');
   VCP_TRY_ASSIGN(files[".vcp/setup"], send_bytes(session, std::move(setup)));

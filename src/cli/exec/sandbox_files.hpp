@@ -21,8 +21,10 @@ using SandboxFiles = std::map<std::string, Content>;
 [[nodiscard]] std::string tool_name(const std::string& module);
 
 /// Gives the files their local paths, and adds the setup that asks the program for a journal.
+/// `is_extended` says whether the module has kExtendedJournalExport.
 [[nodiscard]] Result<SandboxFiles> lay_out_with_setup(Session& session, Snapshot& snapshot,
-                                                      const StandardInput& input, Submission& task);
+                                                      const StandardInput& input, bool is_extended,
+                                                      Submission& task);
 
 /// Puts the working folder at the root, where a module without a journal starts.
 [[nodiscard]] Result<SandboxFiles> lay_out_at_root(Session& session, Snapshot& snapshot,

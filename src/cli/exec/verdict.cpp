@@ -27,7 +27,7 @@ void print_sentences(const std::string& prefix, const std::set<std::string>& sen
 
 bool approve(const Call& call, const Snapshot& snapshot, const TaskResult& result,
              const std::string& task_id, ServerLimits& limits) {
-  GuessCheck guess = check_guess(snapshot, result, limits);
+  GuessCheck guess = check_guess(call.task.module, snapshot, result, limits);
   const WriteCheck writes = check_writes(snapshot, result);
   print_sentences("vcp: warning: ", guess.warnings);
   const std::string seal = '@' + fingerprint_of(snapshot, result);

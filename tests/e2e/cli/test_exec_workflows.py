@@ -60,6 +60,30 @@ def test_a_module_without_a_journal_is_not_accepted_after_a_change(
     assert "has changed since" in shell.refusal(command)
 
 
+@pytest.mark.parametrize(("journal", "is_missed"), [
+    (None, True), ("R~/d/x|", True), ("L~/d|", True), ("T~/d|", True), ("R~/input|", False)])
+def test_a_result_is_not_accepted_after_its_input_was_deleted(
+        shell: Shell, journal: str | None, is_missed: bool) -> None:
+    forge(shell, "target", journal=journal)
+    shell.run("mkdir d; touch input d/x")
+    command = shell.refusal("vcp exec --file d ../tool.wat $PWD/input").splitlines()[-1]
+    command = re.sub("@[0-9a-f]+", "", command)
+    shell.run("rm d/x")
+    if is_missed:
+        assert "d/x has been deleted since" in shell.refusal(command)
+    else:
+        shell.run(f"{command}; test -s target")
+
+
+def test_a_borrowed_file_is_not_taken_for_a_deleted_one(shell: Shell) -> None:
+    forge(shell, "a", journal=None)
+    shell.run(f"{TOOL} a; rm a")
+    source = shell.tasks()[0]["task_id"]
+    forge(shell, "target", journal=None)
+    command = shell.refusal(f"vcp exec --file-from {source}/a ../tool.wat").splitlines()[-1]
+    shell.run(re.sub("@[0-9a-f]+", "", command) + "; test -s target")
+
+
 def test_a_redirection_to_a_neighbour_is_no_change_of_an_input(shell: Shell) -> None:
     forge(shell, "target", journal=None)
     errors = shell.run(f"touch input; {TOOL} input > input.out", NOT_DELIVERED)[1]
@@ -125,6 +149,27 @@ def test_memory_is_not_raised_at_any_cost(
     write_hungry_tool(shell, 3000)
     assert complaint in shell.refusal(f"vcp exec {flags} ../tool.wat")
     assert len(shell.tasks()) == runs
+
+
+# Each node has an owner, an amount of memory, and either the task's label or another. The list of
+# nodes makes vcp count on large ones that do not suit the task.
+@pytest.mark.parametrize(("nodes", "complaint", "tasks"), [
+    ("a:256:yes b:256:yes c:4096:no d:4096:no", "too few nodes suit the larger task", 1),
+    ("a:4096:yes " * 5 + "b:256:yes c:4096:no", "was not drawn, so nothing was delivered", 2)])
+def test_a_larger_task_that_the_mesh_cannot_verify_as_before_delivers_nothing(
+        start_daemon: Any, start_node: Any, tmp_path: Path,
+        nodes: str, complaint: str, tasks: int) -> None:
+    daemon = start_daemon()
+    for number, node in enumerate(nodes.split()):
+        owner, size, label = node.split(":")
+        start_node(daemon, node_id=f"node-{number}", threads=1, token=daemon.token("join", owner),
+                   args=[f"--memory-mb={size}", f"--label=suits={label}"])
+    shell = Shell(daemon, tmp_path)
+    write_hungry_tool(shell, 300)
+    message = shell.refusal("vcp exec --label suits=yes ../tool.wat")
+    assert complaint in message
+    assert message.endswith("use --memory-mb 1024\n")
+    assert len(shell.tasks()) == tasks
 
 
 @pytest.mark.parametrize(("before", "meanwhile", "journal", "code"), [

@@ -32,6 +32,9 @@ def arguments_for(
     avoid_hidden_names(resolution.objects, list(loaded.values()))
     bind_symbols(resolution.objects, list(loaded.values()))
     start = list_constructors(initialisation_order(loaded), folder)
+    users = [*resolution.objects, *(one.content for one in loaded.values())]
+    if options.run_paths and any(b"dlopen" in one.required for one in users):
+        start.append(list_run_paths(options.run_paths, folder))
     # The linker takes the first of several weak definitions, so the order of loading must stay.
     indirect = [one.content for name, one in loaded.items() if name not in resolution.needed]
     files = shared.write_objects([*resolution.arguments, *indirect], folder)
@@ -177,6 +180,15 @@ def list_constructors(libraries: list[Library], folder: Path) -> list[str]:
     )
     clang.compile_file([str(source)], output, [])
     return [str(output)]
+
+
+def list_run_paths(paths: list[str], folder: Path) -> str:
+    """Returns an object that tells linux/loading.c where else dlopen would look."""
+    codes = ", ".join(map(str, os.fsencode(":".join(paths) + "\0")))
+    source, output = folder / "run_paths.c", folder / "run_paths.o"
+    source.write_text(f"const unsigned char __vcp_run_paths[] = {{{codes}}};")
+    clang.compile_file([str(source)], output, [])
+    return str(output)
 
 
 def order_destructors(module: Module) -> None:

@@ -2,6 +2,7 @@
 // Takes its arguments as steps such as `copy a b`, and prints the outcome of each. It ignores a
 // leading @, so `@side` is a path that the command line does not name.
 #include <dirent.h>
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -51,7 +52,15 @@ static long take(const char* step) {
   STEP("rewind", fseek(stdin, 0, SEEK_SET));
   STEP("where", printf("%s %s\n", getcwd(line, sizeof line), getenv("PWD")));
   STEP("abort", (abort(), 0));
+  STEP("tell", ftell(stdout));
+  STEP("output", fstat(1, &first) ?: S_ISREG(first.st_mode) ? first.st_size : 0);
   const char* a = next();
+  STEP("seek", fseek(stdout, atol(a), SEEK_SET));
+  STEP("seek-errors", fseek(stderr, atol(a), SEEK_END));
+  STEP("patch", pwrite(1, "##", 2, atol(a)));
+  STEP("cut", ftruncate(1, atol(a)));
+  STEP("load", dlopen(a, RTLD_NOW) ? 1 : puts(dlerror()) < 0);
+  STEP("symbol", dlsym(dlopen(NULL, RTLD_NOW), a) ? 1 : !dlerror());
   STEP("exit", (exit(atoi(a)), 0));
   STEP("warn", fprintf(stderr, "%s\n", a));
   STEP("system", system(a));
