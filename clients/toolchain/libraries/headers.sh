@@ -58,6 +58,8 @@ adapt_headers() {
   edit '/define PAGE_SIZE/d; /bits\/limits.h/d' include/limits.h
   # The first is for MIPS, and the others need the kernel's headers.
   rm include/sys/cachectl.h include/{sys,bits}/{kd,soundcard,vt}.h
+  # musl lacks these two functions, so <cuchar> would not compile as C++20.
+  edit '/define _GLIBCXX_USE_UCHAR_C8RTOMB_MBRTOC8/d' include/c++/bits/c++config.h
   extend_headers
   add_other_names
   adapt_get_time

@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from . import clang, packages, respelling, say
@@ -57,8 +58,10 @@ def compile_file(arguments: Sequence[str], output: Path, rules: Sequence[clang.R
         answered = processor.answer_questions(expanded.stdout)
         if expanded.returncode == 0 and answered != expanded.stdout:
             say(f"compiling {source} again, with its questions about the processor written as C")
-            casts.compile_file(arguments, output, [warn_of_differences, *rules], answered)
-            return
+            # If those questions are in unused code, the remedies below may be what it needs.
+            with suppress(subprocess.CalledProcessError):
+                casts.compile_file(arguments, output, [warn_of_differences, *rules], answered)
+                return
         if source not in failure.cmd:
             raise  # The error is not in the source.
         with tempfile.TemporaryDirectory() as folder:

@@ -109,7 +109,7 @@ def joined_strings(words: list[str]) -> str:
     if not all(word.strip().startswith('"') for word in words):
         raise Untranslatable
     text = "".join(word.strip()[1:-1] for word in words)
-    return re.sub(r"\\[nr]", "\n", text).replace("\\t", " ")
+    return re.sub(r"\\t|\t", " ", re.sub(r"\\[nr]", "\n", text))
 
 
 def read_operands(words: list[str]) -> list[Operand]:
@@ -249,6 +249,7 @@ class Statement:
 
     def slot_of(self, index: int) -> str:
         constraint = self.operands[index].constraint.lstrip("=+")
+        constraint = constraint.replace("A", "a")  # On x86-64, this is one register and no pair.
         if len(constraint) == 1 and constraint in REGISTER_LETTERS:
             return slot(REGISTER_LETTERS.index(constraint))
         if re.fullmatch("[rRqgmin]+", constraint):

@@ -2,6 +2,7 @@
 """Whatever the headers declare also links. The step `vcp-build` runs this."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -17,10 +18,19 @@ PRIVATE = {"bits", "c++", "extensions", "simde", "x86"}
 BUILT_IN = {"alloca", "setjmp", "_setjmp", "sigsetjmp"}
 # With glibc too, <arpa/telnet.h> leaves the definitions of these to the program.
 LEFT_TO_PROGRAMS = {"authtype_names", "encrypt_names", "enctype_names", "slc_names"}
+# GCC's library exports these for old programs. Its headers define them inline, or never use them.
+KEPT_FOR_OLD_PROGRAMS = re.compile(
+    r"__atomic_add|__exchange_and_add|char_traitsI.E2eq|_Result_baseC1|exception_ptr[CD]"
+    r"|basic_stringbuf.*D[012]Ev|St\d+(adopt|defer|try_to)_lock"
+)
+
+
+def sysroot() -> Path:
+    return Path(succeed(VCP_BUILD.parent / "libraries/build").strip())
 
 
 def public_headers() -> list[str]:
-    root = Path(succeed(VCP_BUILD.parent / "libraries/build").strip(), "include")
+    root = sysroot() / "include"
     paths = (one.relative_to(root) for one in root.rglob("*.h"))
     names = {str(one).removeprefix("additions/") for one in paths if PRIVATE.isdisjoint(one.parts)}
     # <immintrin.h> must precede the headers that it includes.
@@ -43,6 +53,20 @@ def test_every_declaration_links() -> None:
     program = f"{includes}void* volatile all[] = {{{addresses}}};\nint main() {{ return !all[0]; }}"
     succeed(*compiler, written("all.c", program), "-lz", "-Wl,--error-limit=0", timeout=600)
     succeed("vcp", "run", "a.out", timeout=600)
+
+
+def test_every_declaration_of_cxx_that_links_on_linux_is_defined() -> None:
+    headers = sorted(one.name for one in (sysroot() / "include/c++").iterdir() if one.is_file())
+    written("a.cc", "".join(f"#include <{name}>\n" for name in headers))
+    # The tree has over a gigabyte, and nothing in it says which templates a library instantiates.
+    dump = "c++ -w -std=c++20 -fsyntax-only -Xclang -ast-dump=json a.cc | grep -F mangledName"
+    tree = succeed(VCP_BUILD, "bash", "-o", "pipefail", "-c", dump, timeout=600)
+    library = succeed("g++", "-print-file-name=libstdc++.so").strip()
+    exported = re.findall(r"(\w+)@@", succeed("llvm-nm-22", "-D", "--defined-only", library))
+    wanted = set(re.findall(r'"(_Z\w+)"', tree)).intersection(exported)
+    assert len(wanted) > 1000
+    defined = succeed("llvm-nm-22", "-j", "--defined-only", sysroot() / "lib/libstdc++.a").split()
+    assert not [one for one in wanted.difference(defined) if not KEPT_FOR_OLD_PROGRAMS.search(one)]
 
 
 def test_rare_functions_work_as_on_linux() -> None:

@@ -50,6 +50,15 @@ def test_other_assembly_remains_an_error(code: str) -> None:
     assert "constraint '+a'" in built.stderr
 
 
+def test_an_unused_question_does_not_keep_a_file_from_its_remedy() -> None:
+    source = """inline void wait() { __asm__("cpuid"); }
+        int main(int count, char**) {
+          int cleared[count] = {0};
+          return cleared[0];
+        }"""
+    succeed(VCP_BUILD, "c++", "-c", written("a.cc", source))
+
+
 @pytest.mark.parametrize("source", [WITH_HEADER, INLINE])
 def test_configure_finds_no_more_than_before(source: str) -> None:
     assert run(VCP_BUILD, "cc", "-c", written("conftest.c", source)).returncode != 0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Under vcp exec, a program can seek in a redirected output, or the user hears that it could not."""
+"""Under vcp exec, a program can seek in a redirected output, or else the user gets a warning."""
 
 import pytest
 
