@@ -167,7 +167,7 @@ class Statement:
     """An asm statement. Its registers, operands and stack become the slots of one array."""
 
     def __init__(self, words: list[str]) -> None:
-        template, outputs, inputs, *_ = *split(words, ":"), [], []
+        template, outputs, inputs = [*split(words, ":"), [], []][:3]
         self.instructions = read_instructions(joined_strings(template))
         self.outputs = read_operands(outputs)
         self.operands = self.outputs + read_operands(inputs)
