@@ -40,7 +40,7 @@ void Promises::started(server::Assembly& parts, const store::Backend& stored) {
   disk_ = &stored;
   saw_failure_ = false;
   asking_.clear();
-  waits_since_.clear();
+  needless_waits_.clear();
   runnable_since_.clear();
   now_ = take();
   check_against_disk();
@@ -134,6 +134,7 @@ void Promises::look(const server::Assembly& parts, bool disk_failed) {
     check_end(**task);
   }
   check_published();
+  check_back_offs();
   check_waiting();
   if (fair_) check_shares();
   if (forbids_starving_) check_starvation();

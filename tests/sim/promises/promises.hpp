@@ -120,6 +120,18 @@ class Promises {
     friend bool operator==(const End&, const End&) = default;
   };
 
+  /// A wait beside nodes that could run the task.
+  struct NeedlessWait {
+    Time since;
+    /// It is unset while a draw or a reservation may explain the wait.
+    std::optional<Time> unexcused_since = {};
+  };
+
+  struct BackOff {
+    Time until;    ///< This is on the wall clock.
+    Time seen_at;  ///< This is on the steady clock.
+  };
+
   [[nodiscard]] static std::string word(std::string_view text) { return std::string(text); }
   [[nodiscard]] static std::string word(std::integral auto number) {
     return std::to_string(number);
@@ -150,6 +162,7 @@ class Promises {
   void check_published();
   void check_sets();
   void check_segment(const model::Task& task);
+  void check_back_offs();
   void check_waiting();
   [[nodiscard]] bool could_run(const model::Task& task, const NodeId& id) const;
   [[nodiscard]] bool told_by_another_clock(const model::Task& task) const;
@@ -182,7 +195,8 @@ class Promises {
   std::set<Epoch> offered_;
   log::TreeHead published_;       ///< of the log of receipts, the last that readers saw
   std::map<NodeId, int> asking_;  ///< requests that were not granted anything yet, as far as known
-  std::map<TaskId, Time> waits_since_;  ///< beside nodes that could run it
+  std::map<TaskId, NeedlessWait> needless_waits_;
+  std::map<TaskId, BackOff> back_offs_;
 
   bool fair_ = false;
   std::set<NodeId> liars_;

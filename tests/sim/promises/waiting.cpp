@@ -128,28 +128,39 @@ bool Promises::may_yield_to_reservation(const Task& task) const {
   });
 }
 
-void Promises::check_waiting() {
+void Promises::check_back_offs() {
   const std::optional<Time> wakes_at = parts_->wakes_at();
   for (const auto& [id, task] : now_.tasks) {
+    BackOff& known = back_offs_[id];
+    if (known.until != task->not_before) known = {task->not_before, schedule_.steady()};
+    // A clock that was set back passes a second time through back-offs that are long over.
+    if (schedule_.steady() - known.seen_at > schedule_.since_clock_was_set()) continue;
     const bool waits = task->status == TaskStatus::pending && !told_by_another_clock(*task) &&
                        task->not_before > schedule_.now();
     if (!waits || !task->node_results.empty()) continue;  // another answer ends a back-off
     const Time due = schedule_.steady() + (task->not_before - schedule_.now());
     require(wakes_at && *wakes_at <= due, "nothing wakes the writer for ", *task);
   }
-  std::map<TaskId, Time> still;
+}
+
+void Promises::check_waiting() {
+  const Time now = schedule_.steady();
+  std::map<TaskId, NeedlessWait> still;
   for (const auto& [id, task] : now_.tasks) {
     if (!waits_needlessly(*task)) continue;
-    const auto since = waits_since_.find(id);
-    const Time from = since == waits_since_.end() ? schedule_.steady() : since->second;
-    still.emplace(id, from);
-    const bool may_yield =
-        may_be_drawn(*task, now_.nodes.size()) || may_yield_to_reservation(*task);
-    require(
-        schedule_.steady() - from <= (may_yield ? kMayWaitForOthers : slowest_commit_ + kMayWait),
-        *task, " waits beside nodes that are free for it");
+    const auto known = needless_waits_.find(id);
+    NeedlessWait wait = known == needless_waits_.end() ? NeedlessWait{now} : known->second;
+    if (may_be_drawn(*task, now_.nodes.size()) || may_yield_to_reservation(*task)) {
+      wait.unexcused_since.reset();
+    } else if (!wait.unexcused_since) {
+      wait.unexcused_since = now;
+    }
+    require(now - wait.since <= kMayWaitForOthers &&
+                now - wait.unexcused_since.value_or(now) <= slowest_commit_ + kMayWait,
+            *task, " waits beside nodes that are free for it");
+    still.emplace(id, wait);
   }
-  waits_since_ = std::move(still);
+  needless_waits_ = std::move(still);
 }
 
 /// Returns whether a task that has never started has enough nodes, once they are idle.
