@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "records/read_table.hpp"
-#include "records/sweep_keys.hpp"
 #include "retries/doubts.hpp"
 #include "tasks/evidence.hpp"
 #include "vcp/base/logging.hpp"
@@ -92,6 +91,7 @@ Result<CheckProgress> LaterChecks::begin(Transaction& transaction, DrawnCheck dr
   }
   VCP_TRY(check_room(drawn.check));
   drawn.check.created_at = transaction.now;
+  sweep_.note_added();
   transaction.batch.put(Table::meta, checked_rows_key(stage),
                         encode(CheckedRows{stage, drawn.rows}));
   add({.check = std::move(drawn.check), .rows = std::move(drawn.rows)});
@@ -207,7 +207,7 @@ void LaterChecks::sweep(Transaction& transaction) {
 
 Result<> LaterChecks::erase_orphans(Transaction& transaction) {
   const Views& views = transaction.views;
-  VCP_TRY_ASSIGN(const auto entries, read_for_sweep(views.store, kCheckKeys, next_to_sweep_));
+  VCP_TRY_ASSIGN(const auto entries, sweep_.read_next(views.store));
   for (const auto& [key, record] : entries) {
     VCP_TRY_ASSIGN(const Check check, decode_check(record));
     if (!running_.contains(check.stage.id) && is_deleted(views, check.stage)) {

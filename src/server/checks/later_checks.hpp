@@ -12,6 +12,7 @@
 #include "draw.hpp"
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
+#include "records/key_sweep.hpp"
 #include "row_run.hpp"
 
 namespace vcp::server {
@@ -22,8 +23,8 @@ struct CheckProgress {
   bool is_yielding = false;  ///< It is running, but verification leaves it no thread.
 };
 
-/// Drives the running checks. Each row's outcome is committed with its effects, so after a restart
-/// a check goes on with the same sample, and repeats only the rows that it had not finished.
+/// Drives the running checks. Each row's outcome is committed with its effects. After a restart, a
+/// check therefore keeps its sample, and runs only the rows that have no outcome yet.
 class LaterChecks final : public Consumer {
  public:
   LaterChecks(Services& services, CommandQueue& queue, RerunQueue& reruns, Rerun rerun)
@@ -73,7 +74,7 @@ class LaterChecks final : public Consumer {
   std::map<model::WorkId, Running> running_;
   std::map<std::string, std::uint32_t> rows_by_owner_;
   std::uint32_t rows_ = 0;
-  std::string next_to_sweep_;
+  KeySweep sweep_{kCheckKeys};
 };
 
 /// Fails with `conflict` unless a running check is the one that these options ask for.

@@ -5,9 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "records/keys.hpp"
 #include "records/read_table.hpp"
-#include "records/sweep_keys.hpp"
 #include "state/recovery.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -36,6 +34,7 @@ void DepartureRecorder::on_commit(scheduler::Changes& changes, CommitCycle& cycl
     model::Node last = *known;
     last.last_seen = transaction.now;
     transaction.batch.put(Table::meta, departed_key(last), encode(last));
+    sweep_.note_added();
   }
 }
 
@@ -47,7 +46,7 @@ void DepartureRecorder::sweep(Transaction& transaction) {
 
 Result<> DepartureRecorder::erase_outlived(Transaction& transaction) {
   const store::Backend& backend = transaction.views.store;
-  VCP_TRY_ASSIGN(const auto entries, read_for_sweep(backend, kDepartedKeys, next_to_sweep_));
+  VCP_TRY_ASSIGN(const auto entries, sweep_.read_next(backend));
   if (entries.empty()) return {};
   VCP_TRY_ASSIGN(const Time oldest, time_before_all_tasks(backend, transaction.now));
   for (const auto& [key, record] : entries) {

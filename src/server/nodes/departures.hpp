@@ -2,9 +2,10 @@
 #pragma once
 
 #include <map>
-#include <string>
 
 #include "engine/consumer.hpp"
+#include "records/key_sweep.hpp"
+#include "records/keys.hpp"
 
 namespace vcp::server {
 
@@ -18,7 +19,7 @@ class DepartureRecorder final : public Consumer {
  private:
   [[nodiscard]] Result<> erase_outlived(Transaction& transaction);
 
-  std::string next_to_sweep_;
+  KeySweep sweep_{kDepartedKeys};
 };
 
 /// Returns the removed nodes of a name, by the time of their registration. `last_seen` says when
