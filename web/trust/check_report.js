@@ -44,8 +44,8 @@ const describeFinding = ({ task_id: id, index, outcome, nodes, detail }) =>
   );
 
 /** @param {Api.Check} check */
-function listFindings({ findings, wrong, not_compared: notCompared }) {
-  const all = wrong + notCompared;
+function listFindings({ findings, wrong, known_wrong: knownWrong, not_compared: notCompared }) {
+  const all = wrong + knownWrong + notCompared;
   const title = plural(findings.length, "finding");
   return make(
     "details",

@@ -72,6 +72,19 @@ def test_a_set_that_still_runs_names_its_repair(daemon: Any, mesh: Mesh, liar: F
         assert mesh.sets.check(id).not_completed == 1
 
 
+def test_a_repaired_difference_does_not_hide_rows_that_were_left_out(
+    daemon: Any, mesh: Mesh, liar: FakeNode, start_node: Any
+) -> None:
+    id = mesh.sets.submit(ECHO, inputs=["a", "b"]).id
+    ok(liar.result(liar.lease_one(), b"lie"))
+    check = ThreadPoolExecutor().submit(mesh.sets.check, id, repair=True)
+    eventually(lambda: daemon.admin.get(f"sets/{id}/check").status == 200, "the draw")
+    start_node(daemon)
+    with pytest.raises(MeshWarning, match="1 further row has not ended"):
+        check.result(60)
+    assert outputs(mesh, id) == ["a", "b"]
+
+
 def test_a_right_sample_does_not_hide_other_doubt(mesh: Mesh, sweep: str, liar: FakeNode) -> None:
     catch(liar)
     with pytest.warns(MeshWarning, match="2 results are suspect"):

@@ -68,8 +68,8 @@ class Checking:
         if report.verdict == "wrong":
             logger.warning("%s", alarm)
         report = replace(report, repair=await self._repair(doubt))
-        if report.verdict == "unfinished":  # A repair does not reach the rows that were left out.
-            give_warning(alarm)
+        if report.right + report.wrong < report.drawn or report.data["not_ended"]:
+            give_warning(alarm)  # A repair does not reach the rows that were left out.
         return report
 
     async def cancel(self) -> CheckReport:
