@@ -13,7 +13,7 @@ namespace vcp::scheduler {
 /// The coordinator's run of a whole task, with the task's inputs and random numbers.
 struct OwnResult {
   std::vector<CoordinatorRun> ranks = {};
-  std::optional<CheckpointHash> checkpoints = {};  ///< Those that it passed, if they are known.
+  std::optional<CheckpointHash> checkpoints = {};  ///< It is set if the run had checkpoints.
 };
 
 /// A node whose accepted answer differs from that run.

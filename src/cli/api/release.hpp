@@ -20,7 +20,6 @@ struct Release {
 inline constexpr Release kReleaseWithResume{0, 5};
 inline constexpr Release kReleaseWithRepairs{0, 6};
 inline constexpr Release kReleaseWithChecks{0, 7};
-inline constexpr Release kReleaseWithRepairWarnings{0, 7};
 
 /// Asks whether the coordinator is older than `release`.
 [[nodiscard]] Result<bool> is_older_than(Session& session, Release release);

@@ -57,11 +57,7 @@ std::string check_command_of(const StageId& stage) {
   return (stage.is_set ? "vcp sets check " : "vcp tasks check ") + stage.id;
 }
 
-std::string own_route_of(const StageId& stage) {
-  return (stage.is_set ? "/sets/" : "/tasks/") + client::percent_encode(stage.id);
-}
-
-std::string check_route_of(const StageId& stage) { return own_route_of(stage) + "/check"; }
+std::string check_route_of(const StageId& stage) { return route_of_stage(stage) + "/check"; }
 
 std::string check_body(const CheckArguments& arguments) {
   Json body = Json::object();
@@ -122,7 +118,7 @@ std::string finding_text(const CheckFinding& finding) {
 }
 
 std::string source_text(Session& session, const StageId& source) {
-  const Result<std::string> found = session.get(own_route_of(source));
+  const Result<std::string> found = session.get(route_of_stage(source));
   if (!found && found.error().code == Code::not_found) {
     return "The earlier stage " + source.id + " has been deleted, so it cannot be checked.";
   }
@@ -155,7 +151,7 @@ Result<Doubt> doubt_after(Session& session, const StageId& stage, const CheckInf
     VCP_TRY_ASSIGN(const SetInfo set, fetch_set_info(session, stage.id));
     doubt.add_set(stage.id, set);
   } else {
-    VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, own_route_of(stage)));
+    VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, route_of_stage(stage)));
     if (!task.repaired_as.empty()) {
       warn_if_doubtful(session, task);  // This names the task that has replaced it.
       return doubt;

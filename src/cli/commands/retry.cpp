@@ -188,7 +188,7 @@ Result<Exit> retry(Session& session, const RetryArguments& arguments) {
                  is_set ? run_or_same(session, arguments.id) : Result<std::string>(arguments.id));
   const StageId stage{id, is_set};
   if (is_repair) return repair_stage(session, {stage, arguments.dependents}, body, arguments.json);
-  const std::string target = retry_route_of(stage);
+  const std::string target = route_of_stage(stage) + "/retry";
   if (arguments.dependents) {
     VCP_TRY_ASSIGN(const auto stages, retry_in_steps(session, target + "/dependents", body));
     return print_stages(session, stages, arguments.json);

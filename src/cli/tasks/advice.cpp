@@ -116,7 +116,7 @@ std::string advice_for(const TaskFailure& failure, std::string_view log, bool ha
 
 std::optional<std::string> advice_on_retry(Session& session, const StageId& stage,
                                            bool has_checkpoints) {
-  const auto advice = fetch<RetryAdvice>(session, retry_route_of(stage));
+  const auto advice = fetch<RetryAdvice>(session, route_of_stage(stage) + "/retry");
   if (!advice) return std::nullopt;
   std::string lines;
   for (const AdvisedRetry& retry : advice->retries) {

@@ -47,8 +47,9 @@ Result<FinishedRepair> drive_repair(Session& session, const RepairRequest& reque
   const SignalCallback on_signal(
       [text = hint + '\n'] { (void)!::write(STDERR_FILENO, text.data(), text.size()); });
   const std::string route =
-      retry_route_of(request.stage) + (request.dependents ? "/dependents" : "");
-  VCP_TRY_ASSIGN(const bool cannot_warn, is_older_than(session, kReleaseWithRepairWarnings));
+      route_of_stage(request.stage) + (request.dependents ? "/retry/dependents" : "/retry");
+  // Release 0.6.0 refuses `warn_first` in a query that also has `partial` or `cursor`.
+  VCP_TRY_ASSIGN(const bool cannot_warn, is_older_than(session, kReleaseWithChecks));
   Progress progress;
   auto shown_at = std::chrono::steady_clock::now();
   std::string cursor;

@@ -14,8 +14,8 @@ namespace vcp::cli {
   return (stage.is_set ? "set " : "task ") + stage.id;
 }
 
-[[nodiscard]] inline std::string retry_route_of(const StageId& stage) {
-  return (stage.is_set ? "/sets/" : "/tasks/") + client::percent_encode(stage.id) + "/retry";
+[[nodiscard]] inline std::string route_of_stage(const StageId& stage) {
+  return (stage.is_set ? "/sets/" : "/tasks/") + client::percent_encode(stage.id);
 }
 
 [[nodiscard]] inline std::string retry_command_of(const StageId& stage) {

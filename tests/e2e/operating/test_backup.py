@@ -90,6 +90,7 @@ def test_what_was_acknowledged_before_is_in_it_though_work_goes_on(start_daemon,
     daemon.terminate()
 
     restored = restore(tmp_path / "2.tar")
+    assert "trusted again" in restored.log() and "vcp sets check" in restored.log()
     again = restored.client(client.token)
     for task, output in before.items():
         found = ok(again.get(f"tasks/{task}"))

@@ -12,6 +12,7 @@
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "retries/attempts.hpp"
+#include "retries/routes/request.hpp"
 #include "sets/routes/sets.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/try.hpp"
@@ -85,11 +86,10 @@ Result<CheckOptions> read_options(const Request& request, const Subject& subject
   if (!subject.set && options != CheckOptions()) {
     return fail(Code::invalid, "only the check of a set can choose rows");
   }
-  if (!options.indexes || options.indexes->empty()) return options;
+  if (!options.indexes) return options;
   std::ranges::sort(*options.indexes);
-  if (options.indexes->back() < subject.set->submitted) return options;
-  return fail_field("/indexes",
-                    "the set has no task with index " + std::to_string(options.indexes->back()));
+  VCP_TRY(check_chosen_indexes(*options.indexes, *subject.set));
+  return options;
 }
 
 /// Returns the task with the subject's only result, or null for a set of rows. A run in segments

@@ -81,7 +81,7 @@ Result<> check_chosen_causes(const std::vector<std::string>& causes) {
 }
 
 /// Refuses the options with which a repair would not be the same run.
-Result<> check_optionsof_repair(const RetryOptions& options) {
+Result<> check_repair_options(const RetryOptions& options) {
   const RetryOptions::Limits& limits = options.limits;
   const bool has_limits = limits.gas || limits.memory_mb || limits.output_bytes ||
                           limits.files_bytes || limits.scratch_bytes || limits.dev_null;
@@ -116,7 +116,7 @@ Result<server::RetryRequest> read_retry_request(std::string_view body) {
   RetryOptions& options = request.options;
   if (options.indexes) std::ranges::sort(*options.indexes);
   if (options.causes) VCP_TRY(check_chosen_causes(*options.causes));
-  if (options.suspect) VCP_TRY(check_optionsof_repair(options));
+  if (options.suspect) VCP_TRY(check_repair_options(options));
   return request;
 }
 
@@ -125,9 +125,12 @@ Result<> check_chosen_rows(const RetryOptions& options, const model::SetPtr& set
   if (!set && (indexes || options.causes)) {
     return fail_field(indexes ? "/indexes" : "/causes", "only the retry of a set can choose rows");
   }
-  if (!indexes || indexes->empty() || indexes->back() < set->submitted) return {};
-  return fail_field("/indexes",
-                    "the set has no task with index " + std::to_string(indexes->back()));
+  return indexes ? check_chosen_indexes(*indexes, *set) : Result<>();
+}
+
+Result<> check_chosen_indexes(std::span<const std::uint32_t> sorted, const model::Set& set) {
+  if (sorted.empty() || sorted.back() < set.submitted) return {};
+  return fail_field("/indexes", "the set has no task with index " + std::to_string(sorted.back()));
 }
 
 const server::RetryReport* report_to_show(const server::RetryRequest& asked) {

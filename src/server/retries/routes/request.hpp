@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -17,6 +19,10 @@ namespace vcp::rest {
 /// Fails with `invalid` if the options choose rows that `set`, which may be null, does not have.
 [[nodiscard]] Result<> check_chosen_rows(const server::RetryOptions& options,
                                          const model::SetPtr& set);
+
+/// Fails with `invalid` if the set has no task with the highest of these indexes.
+[[nodiscard]] Result<> check_chosen_indexes(std::span<const std::uint32_t> sorted,
+                                            const model::Set& set);
 
 /// Returns the report on the tasks submitted so far, or null for a plain retry that needs no
 /// warning.

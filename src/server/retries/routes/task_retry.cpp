@@ -69,8 +69,8 @@ void add_retry_endpoints(Endpoints& endpoints) {
        .roles = kSubmitters,
        .summary = "Submit an ended task again; 409 if it has not ended",
        .detail = "Creates a new task with the same owner, outside any set. The retry of a "
-                 "`suspect` task reuses no result, and the coordinator checks it if a node on "
-                 "probation runs it. 409 also for a "
+                 "`suspect` task reuses no result, and the coordinator checks it if it runs on "
+                 "a node that was ever caught. 409 also for a "
                  "federated learning task, which only its job can repeat. 422 if something that it "
                  "needs has been deleted, or a predecessor did not complete.",
        .parameters = {kTaskId},

@@ -70,9 +70,10 @@ async def send_retry(api: Api, stage: dict[str, Any], options: dict[str, Any]) -
     await _check_release(api, body)
     path = f"{stage_path(stage)}/retry"
     path += "/dependents" if options.get("dependents") else ""
-    # Older coordinators ignore the query.
+    # Coordinators that know neither `partial` nor `cursor` ignore the query.
     query = {"partial": "true"} if stage["is_set"] or options.get("dependents") else {}
     is_repair, reports = "suspect" in body, []
+    # Release 0.6.0 refuses `warn_first` in a query that also has `partial` or `cursor`.
     if is_repair and not await is_older_than(api, "0.7.0"):
         query["warn_first"] = "true"
     pause = FIRST_PAUSE_SECONDS if is_repair else STEP_INTERVAL_SECONDS
