@@ -30,6 +30,12 @@ if(NOT vcp_packages) # CMake reads this file more than once.
   string(REPLACE ":" ";" vcp_libraries "$ENV{VCP_BUILD_PREFIXES}")
   list(APPEND CMAKE_SYSTEM_PREFIX_PATH ${vcp_libraries})
   list(APPEND CMAKE_FIND_ROOT_PATH ${vcp_libraries})
+  # CMake 3.25 looks for a package's description only in prefixes that are below a root.
+  foreach(vcp_prefix IN LISTS CMAKE_PREFIX_PATH vcp_libraries)
+    foreach(vcp_folder lib/cmake lib share/cmake share)
+      list(APPEND CMAKE_SYSTEM_PREFIX_PATH "${vcp_prefix}/${vcp_folder}")
+    endforeach()
+  endforeach()
   if(IS_DIRECTORY "$ENV{VCP_BUILD_NOTES}") # The summary reads there what CMake did not find.
     file(APPEND "$ENV{VCP_BUILD_NOTES}/cmake" "${CMAKE_BINARY_DIR}\n")
   endif()

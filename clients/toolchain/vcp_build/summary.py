@@ -51,7 +51,7 @@ class Summary:
         return list(dict.fromkeys(notes))
 
     def words(self, kind: str) -> list[str]:
-        return " ".join(self.notes(kind)).split()
+        return re.findall(r"[^\s<=>,]+", " ".join(self.notes(kind)))  # As in "htslib>=1.10".
 
     def is_new(self, path: Path) -> bool:
         try:

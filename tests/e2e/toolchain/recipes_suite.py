@@ -51,6 +51,15 @@ PROJECTS = {
         },
         "cmake -B out; cmake --build out",
     ),
+    "cmake-pkg-config": (
+        {
+            "CMakeLists.txt": CMAKE
+            + """find_package(PkgConfig)
+            pkg_check_modules(FAST REQUIRED IMPORTED_TARGET libdeflate>=1.10)
+            target_link_libraries(a PkgConfig::FAST)"""
+        },
+        "cmake -B out; cmake --build out",
+    ),
     "meson": (
         {"meson.build": MESON.format("dependency('libdeflate', version: '>1')")},
         MESON_STEPS,
@@ -79,6 +88,16 @@ def test_a_failed_build_works_after_the_summarys_commands(kind: str) -> None:
     assert failed.returncode != 0 and advice in failed.stderr, failed
     succeed(*shell, advice + script)
     assert succeed("vcp", "run", "a", "--input=a.c") == "352441c2"
+
+
+def test_cmake_finds_the_packages_in_a_users_prefix() -> None:
+    for folder in "own/lib/cmake/one", "own/share/two/cmake", "project/top":
+        Path(folder).mkdir(parents=True)
+    written("own/lib/cmake/one/oneConfig.cmake", "")
+    written("own/share/two/cmake/twoConfig.cmake", "")
+    finding = "project(p NONE)\nfind_package(one REQUIRED)\nfind_package(two REQUIRED)"
+    written("project/top/CMakeLists.txt", finding)
+    succeed(VCP_BUILD, "cmake", "-Bout", "project/top", f"-DCMAKE_PREFIX_PATH={Path.cwd()}/own")
 
 
 def test_the_summary_names_all_missing_libraries(monkeypatch: pytest.MonkeyPatch) -> None:
