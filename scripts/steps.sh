@@ -77,12 +77,14 @@ part tiny 4 'model_suite with_tab' test_models 'vcp tab_core' models/{tiny,tiny/
 
 step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
 generated=(toolchain/{driver,headers,libc,linking,openmp,order,pointers,processor,torture,vectors}_suite.py)
+threaded=(toolchain/threads/{pausing,waiting}_suite.py)
 part projects 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
   test_toolchain vcp toolchain/build_suite.py
 part recipes 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
   test_toolchain vcp toolchain/recipes_suite.py
 part comparisons 6 vcp_build test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
-part mesh 1 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/{exec,loading,seeking,sweep}_suite.py
+part threads 4 vcp_build test_toolchain vcp "${threaded[@]}"
+part mesh 1 vcp_build_on_mesh test_toolchain "$mesh_programs" toolchain/{exec,loading,seeking,sweep,threads/verification}_suite.py
 
 # --- The further steps of --long
 
@@ -166,6 +168,7 @@ part mesh 5 'guide !docs/guides/existing-programs.md' test_toolchain "$mesh_prog
 
 step comparisons 'All generated comparisons of vcp-build with GCC, glibc and the processor'
 shares 4 tests 12 vcp_build test_exhaustively "${generated[@]}"
+shares 4 threads 12 vcp_build test_exhaustively "${threaded[@]}"
 
 step libraries 'GMP, GSL and bzip2 from vcp-build, with their own tests'
 part others 6 vcp_build test_toolchain vcp toolchain/real/libraries_suite.py -k='not test_a_library'

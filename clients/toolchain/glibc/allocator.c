@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // wasi-libc's dlmalloc, from which glibc's allocator descends, behind lists of small free blocks.
+#include "allocator.h"
+
 #include <errno.h>
 #include <stdint.h>
 #include <string.h>
@@ -75,6 +77,10 @@ int posix_memalign(void** block, size_t alignment, size_t size) {
 void* aligned_alloc(size_t alignment, size_t size) { return dlmemalign(alignment, size); }
 void* memalign(size_t alignment, size_t size) { return dlmemalign(alignment, size); }
 size_t malloc_usable_size(void* block) { return dlmalloc_usable_size(block); }
+
+void* __vcp_allocate(size_t alignment, size_t size) { return dlmemalign(alignment, size); }
+void* __vcp_reallocate(void* block, size_t size) { return dlrealloc(block, size); }
+void __vcp_release(void* block) { dlfree(block); }
 
 // musl allocates under these names.
 void* __libc_malloc(size_t size) { return malloc(size); }

@@ -166,6 +166,28 @@ for number in range(16):
   edit '/"No error/,/"Repetition/c #include "messages.h"' src/regex/regerror.c
 }
 
+# mark_start MARK FILE...: begins the files' functions with a macro of ../linux/threads/waits.h.
+mark_start() {
+  adapt "1i #include \"waits.h\"
+    /^(static )?int .*\\)$/{n; s/^\\{/& $1;/}" "${@:2}"
+}
+
+adapt_threads() {
+  mark_start 'POLL()' thread/{{pthread_{mutex,spin},mtx}_{,try}lock,pthread_rwlock_try{rd,wr}lock}.c \
+    thread/{sem_{trywait,getvalue},pthread_join}.c
+  mark_start 'POLL(); AWAIT("a mutex")' thread/pthread_mutex_timedlock.c
+  mark_start 'AWAIT("a lock for reading")' thread/pthread_rwlock_timedrdlock.c
+  mark_start 'AWAIT("a lock for writing")' thread/pthread_rwlock_timedwrlock.c
+  mark_start 'AWAIT("a semaphore")' thread/sem_timedwait.c
+  mark_start 'AWAIT("a barrier")' thread/pthread_barrier_wait.c
+  adapt '1i #include "waits.h"
+    s/struct waiter node = /AWAIT("a condition variable"); &/' thread/pthread_cond_timedwait.c
+  edit 's/a_spin\(\)/__syscall(SYS_sched_yield)/' src/thread/pthread_spin_lock.c
+  adapt '/weak_alias\(__pthread_exit, pthread_exit/d' thread/pthread_create.c # See ../linux/threads.
+  adapt 's/buf \? 1 : //' unistd/getcwd.c # A variable length would cost a stack of full size.
+  adapt 's/thread == pthread_self\(\)/1/; s/name, 0UL/name, (long)thread->tid/' thread/pthread_{g,s}etname_np.c
+}
+
 adapt_mathematics() {
   copy math/__math_{xflow,divzero,invalid}{,f}.c math/{exp,expm1,log10,log1p,log2,log,pow,tgamma}l.c
   edit 's/^\treturn/errno = ERANGE; &/' src/math/__math_{xflow,divzero}*.c

@@ -18,15 +18,16 @@ build_additions() {
   adapt_strings
   adapt_times
   adapt_messages
+  adapt_threads
   adapt_mathematics "${flags[@]}"
   adapt_mathematical_errors
-  compile objects "${flags[@]}" -include errno.h -include "$toolchain/linux/trap.h" -- \
-    src/*/*.c "$musl/src/setjmp/wasm32/rt.c"
+  compile objects "${flags[@]}" -include errno.h -include "$toolchain/linux/trap.h" \
+    -iquote "$toolchain/linux/threads" -- src/*/*.c "$musl/src/setjmp/wasm32/rt.c"
 
   flags+=(-std=gnu2x -D_GNU_SOURCE -iquote . -iquote "$sources/wasi-libc/dlmalloc/src" -isystem "$builtin_headers")
   sed -nE 's/^#define SYS_(\w+).*/[SYS_\1] = "\1",/p' "$musl/include/bits/syscall.h" >system_call_names.inc
   compile objects "${flags[@]}" -mbulk-memory -mbulk-memory-opt -- "$toolchain/glibc/memory.c"
-  compile objects "${flags[@]}" -- "$toolchain"/{linux,glibc,glibc/*,openmp}/*.c
+  compile objects "${flags[@]}" -- "$toolchain"/{linux,linux/*,glibc,glibc/*,openmp}/*.c
   compile late-objects "${flags[@]}" -- "$toolchain"/late/*.c
   compile objects -isystem "$cxx/include" -isystem "$musl/include" -isystem "$builtin_headers" \
     -iquote "$cxx/libsupc++" -- "$toolchain/linux/unwind.cc" "$cxx/src/c++98/parallel_settings.cc"

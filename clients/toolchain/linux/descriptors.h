@@ -2,14 +2,13 @@
 // File descriptors. WASI cannot duplicate its own, so the program's numbers index a table.
 #pragma once
 #include <dirent.h>
-#include <poll.h>
 #include <stddef.h>
 #include <sys/uio.h>
 
 #include "journal.h"
 
 enum { MAX_DESCRIPTORS = 1024 };
-enum { DEV_NULL = -1, DEV_ZERO = -2, DEV_RANDOM = -3 };
+enum { DEV_NULL = -1, DEV_ZERO = -2, DEV_RANDOM = -3, NO_HOST = INT_MAX };
 
 typedef struct {
   int host;  ///< WASI's descriptor, or one of the devices.
@@ -17,8 +16,11 @@ typedef struct {
   int references;
   bool was_read;
   uint64_t next_entry;
-  char* path;  ///< Null for streams and devices.
+  char* path;  ///< Null for streams, pipes and devices.
+  struct Pipe* pipe;
 } File;
+
+static void close_pipe(File* file);
 
 // The second reference keeps them open, so that a trap can always write its message.
 static File streams[] = {{0, O_RDONLY, 2}, {1, O_WRONLY, 2}, {2, O_WRONLY, 2}};
@@ -46,14 +48,19 @@ static long add_file(int host, int flags, const char* path) {
   return add_descriptor(file, 0);
 }
 
+static void release_file(File* file) {
+  if (--file->references > 0) return;
+  if (file->pipe) close_pipe(file);
+  if (file->path) wasi_fd_close(file->host);
+  free(file->path);
+  free(file);
+}
+
 static long close_descriptor(int descriptor) {
   File* file = file_of(descriptor);
   if (!file) return -EBADF;
   descriptors[descriptor] = NULL;
-  if (--file->references > 0) return 0;
-  if (file->path) wasi_fd_close(file->host);
-  free(file->path);
-  free(file);
+  release_file(file);
   return 0;
 }
 
@@ -95,7 +102,7 @@ static long transfer(File* file, bool writes, const struct iovec* parts, int cou
     wasi_proc_exit(0);
   }
   if (offset && !file->path && has_journal()) return refuse_position(file, -ESPIPE);
-  WasiBuffer buffers[count + 1];
+  WasiBuffer buffers[IOV_MAX];
   for (int i = 0; i < count; ++i)
     buffers[i] = (WasiBuffer){AT(parts[i].iov_base), parts[i].iov_len};
   // A task that traps has no files, so the log gets a copy.
@@ -224,14 +231,4 @@ static long control(File* file, int command, long argument) {
     default:
       return -EINVAL;
   }
-}
-
-/// Implements poll. Nothing in the sandbox ever blocks.
-static long mark_ready(struct pollfd* requests, long count) {
-  long ready = 0;
-  for (struct pollfd* one = requests; one < requests + count; ++one) {
-    one->revents = file_of(one->fd) ? one->events & (POLLIN | POLLOUT) : one->fd < 0 ? 0 : POLLNVAL;
-    ready += one->revents != 0;
-  }
-  return ready;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The start and end of a run for `vcp exec`, which docs/reference/exec.md describes.
 #pragma once
+#include "clock.h"
 #include "paths.h"
-#include "waiting.h"
 
 typedef struct {
   char* path;
@@ -56,8 +56,7 @@ static void collect_entries(const char* folder, void** tree) {
 static void move_clock_past(uint64_t time) {
   const uint64_t start = now(CLOCK_REALTIME), spread = (uint64_t)BILLION << 27;
   if (start > time + BILLION) return;
-  const struct timespec wanted = to_timespec(time + BILLION + start % spread);
-  sleep_for(CLOCK_REALTIME, TIMER_ABSTIME, &wanted);
+  pass_time(CLOCK_REALTIME, TIMER_ABSTIME, time + BILLION + start % spread);
 }
 
 /// Takes the nanoseconds since 1970, directly followed by an absolute path.
@@ -164,13 +163,8 @@ static void keep_if_written(const void* node, VISIT visit, int depth) {
   keep_as(resolve(AT_FDCWD, entry->path), kept);
 }
 
-/// Does without printf, which not every program has.
 static void note_number(Event event, unsigned long number) {
-  char digits[24] = "";
-  char* first = digits + sizeof digits - 1;
-  do *--first = '0' + number % 10;
-  while (number /= 10);
-  note(event, first);
+  note(event, digits_of(number, (char[DIGITS_BYTES]){}));
 }
 
 static void end_exec(void) {

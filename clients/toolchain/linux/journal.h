@@ -37,17 +37,17 @@ static bool has_journal(void) { return journal >= 0; }
 
 static void note(Event event, const char* text) {
   if (!has_journal()) return;
-  char record[strlen(text) + 2];
+  const size_t size = strlen(text) + 2;
+  char* const record = malloc(size);
   strcpy(record + 1, text);
   // Once a program has overwritten a file, it can no longer learn what was there.
   record[0] = OVERWROTE;
-  if (event == LOOKED_AT && tfind(record, &noted_events, (void*)strcmp)) return;
+  if (event == LOOKED_AT && tfind(record, &noted_events, (void*)strcmp)) return free(record);
   record[0] = event;
-  if (tfind(record, &noted_events, (void*)strcmp)) return;
-  tsearch(strdup(record), &noted_events, (void*)strcmp);
-  const WasiBuffer buffer = {AT(record), sizeof record};
+  if (*(char**)tsearch(record, &noted_events, (void*)strcmp) != record) return free(record);
+  const WasiBuffer buffer = {AT(record), size};
   uint32_t done;
-  if (wasi_fd_write(journal, AT(&buffer), 1, AT(&done)) != 0 || done != sizeof record)
+  if (wasi_fd_write(journal, AT(&buffer), 1, AT(&done)) != 0 || done != size)
     TRAP("cannot write the journal; raise --out-mb");
 }
 
@@ -57,10 +57,11 @@ static void note_beside(Event event, const char* path, const char* name) {
   size_t size = *name == '/' ? 0 : strlen(path);
   while (size > 1 && path[size - 1] == '/') --size;
   while (size > 1 && path[size - 1] != '/') --size;
-  char joined[size + strlen(name) + 1];
+  char* const joined = malloc(size + strlen(name) + 1);
   memcpy(joined, path, size);
   strcpy(joined + size, name);
   note(event, joined);
+  free(joined);
 }
 
 static int compare_inodes(const void* a, const void* b) { return (a > b) - (a < b); }

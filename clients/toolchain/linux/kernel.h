@@ -13,7 +13,7 @@
 #include "trap.h"
 #include "wasi.h"
 
-enum { BILLION = 1000000000 };
+enum { BILLION = 1000000000, DIGITS_BYTES = 24 };
 
 static long from_wasi(int error) {
   static const unsigned char numbers[] = {
@@ -27,6 +27,14 @@ static long from_wasi(int error) {
   // Few programs check their writes.
   if (number == ENOSPC) TRAP("the scratch space is full; raise --scratch-mb");
   return -number;
+}
+
+/// Does without printf, which not every program has. The buffer must be filled with zeros.
+static const char* digits_of(unsigned long number, char buffer[DIGITS_BYTES]) {
+  char* first = buffer + DIGITS_BYTES - 1;
+  do *--first = '0' + number % 10;
+  while (number /= 10);
+  return first;
 }
 
 static struct timespec to_timespec(uint64_t nanoseconds) {

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../glibc/allocator.h"
+
 extern char __start_vcp_thread_locals[], __stop_vcp_thread_locals[];
 #define START ((uintptr_t)__start_vcp_thread_locals)
 #define SIZE ((uintptr_t)__stop_vcp_thread_locals - START)
@@ -20,7 +22,7 @@ __attribute__((constructor(1))) static void save_initial_values(void) {
 uintptr_t __vcp_create_locals(void) {
   // No variable needs more alignment than the start of the section has.
   const size_t alignment = 1 << __builtin_ctzl(START | PAGESIZE);
-  return (uintptr_t)memcpy(aligned_alloc(alignment, SIZE), initial_values, SIZE) - START;
+  return (uintptr_t)memcpy(__vcp_allocate(alignment, SIZE), initial_values, SIZE) - START;
 }
 
-void __vcp_destroy_locals(uintptr_t offset) { free((void*)(START + offset)); }
+void __vcp_destroy_locals(uintptr_t offset) { __vcp_release((void*)(START + offset)); }

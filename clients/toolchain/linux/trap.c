@@ -11,16 +11,16 @@
 
 #include "wasi.h"
 
-static void log_text(const char* text) {
+void __vcp_log(const char* text) {
   const WasiBuffer buffer = {AT(text), strlen(text)};
   uint32_t done;
   wasi_fd_write(2, AT(&buffer), 1, AT(&done));
 }
 
 void __vcp_trap(const char* const* parts) {
-  log_text("vcp-build: ");
-  while (*parts) log_text(*parts++);
-  log_text("\n");
+  __vcp_log("vcp-build: ");
+  while (*parts) __vcp_log(*parts++);
+  __vcp_log("\n");
   __builtin_trap();
 }
 

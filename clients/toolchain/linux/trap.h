@@ -7,3 +7,5 @@
 #define UNSUPPORTED(name) TRAP("the program called ", name, ", which cannot work in the sandbox")
 
 _Noreturn void __vcp_trap(const char* const* parts);
+/// Writes to the task's log, even if the program has redirected its standard error.
+void __vcp_log(const char* text);

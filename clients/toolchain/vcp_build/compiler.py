@@ -24,6 +24,7 @@ from . import (
     x86,
 )
 from .linking import casts, interposition
+from .threads import polls, statics
 
 RULES = [
     variadic.widen_variadic_arguments,
@@ -34,6 +35,8 @@ RULES = [
     x86.keep_powers,
     x86.adapt_main,
     vectors.warn_about_vectors,
+    polls.mark_reads,
+    statics.remove_features,
 ]
 LANGUAGES = {".c": "c", ".i": "c"} | dict.fromkeys(
     [".cc", ".cpp", ".cxx", ".c++", ".C", ".ii"], "c++"
@@ -207,6 +210,7 @@ def execute(
             if not one.startswith("-std=") or ("++" in one) == ("++" in language)
         ]
         own += [*system_options(sysroot, "++" in language), *dependency_options(options, output)]
+        own += statics.OPTIONS if "++" in language else []
         compile_file([*own, "-x", language, source], output, RULES + overriding)
         return str(output)
 

@@ -12,6 +12,7 @@ from .linking import loader, pointers, shared, signatures
 from .linking.linked import Module
 from .linking.options import MIB, LinkOptions
 from .openmp import teams
+from .threads import copies
 
 LINKER = "wasm-ld-22"
 LAYOUT = [
@@ -118,7 +119,11 @@ def link_program(sysroot: Path, inputs: list[str], output: Path) -> None:
         outputs = ["-o", str(wide), f"--why-extract={reasons}"]
         arguments = loader.arguments_for(resolution, options, sysroot, Path(folder))
         command = [LINKER, *LAYOUT, *arguments, *libraries, *outputs]
-        output.write_bytes(tuning.finish(link_and_repair(command, wide, options.stack_bytes)))
+        module = link_and_repair(command, wide, options.stack_bytes)
+        copies.prepare(module)
+        tuning.tune(module)
+        copies.add_pauses(module)
+        output.write_bytes(tuning.encode(module))
         if output.is_file():
             output.chmod(wide.stat().st_mode)
         if not output.name.startswith(("conftest", "cmTC_")):

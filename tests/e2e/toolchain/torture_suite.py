@@ -44,12 +44,12 @@ def build_and_run(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     return run(VCP_BUILD, "sh", "-c", script, "sh", *arguments)
 
 
-def check_torture_tests(names: list[str]) -> None:
+def check_torture_tests(names: list[str], *flags: str) -> None:
     messages, surprises = expected_messages(), []
     for name in names:
         source = torture_tests()[name]
         options = " ".join(OPTIONS.findall(source.read_text("latin-1"))).split()
-        ran = build_and_run("-O2", *options, source)
+        ran = build_and_run("-O2", *options, source, *flags)
         is_stopped = ran.returncode != 0
         if is_stopped != (name in messages) or not re.search(messages.get(name, ""), ran.stderr):
             surprises.append(f"{name} ended with {ran.returncode}: {ran.stderr[:600]}")
@@ -74,10 +74,14 @@ def generate_program(chance: random.Random, *options: str) -> str:
     pytest.fail("none of twenty programs ended")
 
 
-@pytest.mark.parametrize("seed", range(100 if EXHAUSTIVE else len(LEVELS)))
-def test_a_program_from_csmith(seed: int) -> None:
+def check_csmith_program(seed: int, *flags: str) -> None:
     options = ["-I/usr/include/csmith", LEVELS[seed % len(LEVELS)]]
     expected = generate_program(random.Random(seed), *options)
-    ran = build_and_run(*options, "a.c")
+    ran = build_and_run(*options, "a.c", *flags)
     assert expected.startswith("checksum = ")
     assert (ran.returncode, ran.stdout) == (0, expected), ran.stderr
+
+
+@pytest.mark.parametrize("seed", range(100 if EXHAUSTIVE else len(LEVELS)))
+def test_a_program_from_csmith(seed: int) -> None:
+    check_csmith_program(seed)

@@ -71,18 +71,24 @@ static const char* standardize(const char* from, char** to) {
   return letter;
 }
 
+/// A function with an array of variable length costs a thread a stack of full size.
+__attribute__((noinline)) static int print_standardized(FILE* file, const char* format,
+                                                        va_list arguments) {
+  char standard[2 * strlen(format) + 1], *to = standard;
+  const char* from = format;
+  while (from && (*to++ = *from)) from = *from == '%' ? standardize(from + 1, &to) : from + 1;
+  to[-1] = '\0';
+  const int result = __vfprintf_long(file, standard, arguments);
+  if (result == REJECTED) TRAP("printf cannot use the format ", format);
+  return from ? result : -1;
+}
+
 int vfprintf(FILE* file, const char* format, va_list arguments) {
   const int error = errno;
   int result = (strchr(format, 'L') ? __vfprintf_long : __vfprintf_double)(file, format, arguments);
   if (result != REJECTED) return result;
   errno = error;
-  char standard[2 * strlen(format) + 1], *to = standard;
-  const char* from = format;
-  while (from && (*to++ = *from)) from = *from == '%' ? standardize(from + 1, &to) : from + 1;
-  to[-1] = '\0';
-  result = __vfprintf_long(file, standard, arguments);
-  if (result == REJECTED) TRAP("printf cannot use the format ", format);
-  return from ? result : -1;
+  return print_standardized(file, format, arguments);
 }
 
 /// Formats into a copy, because programs append with sprintf(text, "%s...", text).

@@ -13,7 +13,7 @@ from .objects import IMPORT_SECTION, custom_section
 I32, I64, F32, F64, V128 = 0x7F, 0x7E, 0x7D, 0x7C, 0x7B
 GET, CALL, CALL_INDIRECT, DROP = b"\x20", b"\x10", b"\x11", b"\x1a"
 BR_TABLE, TRY_TABLE, CATCH_ALL = b"\x0e", b"\x1f", 2
-FUNCTION_TYPE, FUNCTION_NAMES, GLOBAL_SECTION = b"\x60", 1, 6
+FUNCTION_TYPE, FUNCTION_NAMES, GLOBAL_SECTION, TAG_SECTION = b"\x60", 1, 6, 13
 # The instruction that pushes a zero of each type.
 ZEROS = {
     I32: b"\x41\0",
@@ -61,12 +61,14 @@ class Module:
             first = one.number()
             one.expect(binary.END)
             self.table |= {first + at: one.number() for at in range(one.number())}
-        parts = dict(binary.read_sections(binary.HEADER + custom_section(self.sections, b"name")))
-        names = Reader(parts.get(FUNCTION_NAMES, b"\0"))
+        names = Reader(self._name_parts().get(FUNCTION_NAMES, b"\0"))
         self.names = {names.number(): names.sized() for _ in range(names.number())}
 
     def signature(self, function: int) -> Signature:
         return self.types[self.function_types[function]]
+
+    def named(self, name: str) -> int:
+        return next(index for index, one in self.names.items() if one == name.encode())
 
     def reads_parameter(self, function: int, parameter: int) -> bool:
         """Relies on LLVM, which never puts another value into a parameter that is unused."""
@@ -81,11 +83,20 @@ class Module:
 
     def add_function(self, signature: Signature, code: bytes) -> int:
         """Adds a function without locals, and returns a pointer to it."""
-        pointer, function = next(reversed(self.table)) + 1, len(self.function_types)
-        self.function_types.append(self.type_index(signature))
-        self.bodies[function] = vector([]) + code + binary.END
-        self.table[pointer] = function
+        pointer = next(reversed(self.table)) + 1
+        self.table[pointer] = self.define(signature, vector([]) + code + binary.END)
         return pointer
+
+    def define(self, signature: Signature, body: bytes) -> int:
+        """Adds a function to which no pointer leads, and returns its index."""
+        function = len(self.function_types)
+        self.function_types.append(self.type_index(signature))
+        self.bodies[function] = body
+        return function
+
+    def add_global(self, kind: int, initial_value: bytes) -> int:
+        is_mutable = True
+        return self.append(GLOBAL_SECTION, bytes([kind, is_mutable]) + initial_value + binary.END)
 
     def append(self, kind: int, entry: bytes) -> int:
         """Adds an entry to a section, and returns its index."""
@@ -103,7 +114,19 @@ class Module:
         self.replace(binary.ELEMENT, vector([segment(min(self.table), functions)]))
         # This is a table of functions with 64-bit indices, a minimum and a maximum.
         self.replace(binary.TABLE, vector([b"\x70\x05" + 2 * number(max(self.table) + 1)]))
-        return binary.write_sections(self.sections)
+        names = vector(number(index) + sized(name) for index, name in self.names.items())
+        parts = self._name_parts() | {FUNCTION_NAMES: names}
+        label = sized(b"name")
+        content = label + binary.write_sections(list(parts.items())).removeprefix(binary.HEADER)
+        return binary.write_sections(
+            [
+                (kind, content if kind == binary.CUSTOM and old.startswith(label) else old)
+                for kind, old in self.sections
+            ]
+        )
+
+    def _name_parts(self) -> dict[int, bytes]:
+        return dict(binary.read_sections(binary.HEADER + custom_section(self.sections, b"name")))
 
     def entries(self, kind: int) -> list[Reader]:
         """Returns the section's reader once for each entry."""

@@ -73,8 +73,7 @@ class Adapters:
 
     def __init__(self, module: Module, address: int) -> None:
         self._module, self._address = module, address
-        mutable_zero = bytes([I64, True]) + ZEROS[I64] + binary.END
-        target = number(module.append(linked.GLOBAL_SECTION, mutable_zero))
+        target = number(module.add_global(I64, ZEROS[I64]))
         self._get_target, self._set_target = GLOBAL_GET + target, GLOBAL_SET + target
         self._guards: dict[tuple[int, bool], bytes] = {}
         self._receivers: dict[tuple[Signature, int, int], int] = {}

@@ -19,7 +19,8 @@ WAITS = (
 )
 # The first only waits during a race. The others call handlers and thread functions through
 # pointers, and those calls are not part of a region's work.
-NOT_FOLLOWED = r"__cxa_guard_acquire|__vcp_(main|system_call)|exit|.*::_*(terminate|unexpected)\(.*"
+NOT_FOLLOWED = r"__cxa_guard_acquire|__vcp_(main|system_call|wait|wake)|exit"
+NOT_FOLLOWED += r"|.*::_*(terminate|unexpected)\(.*"
 
 
 def limit_teams(module: Module) -> None:

@@ -20,7 +20,8 @@ NAME = f"@{SYMBOL}"
 GLOBAL = re.compile(rf"^(?:({NAME}) = .*|define [^@\n]*({NAME})\((?s:.*?)\n\}})", re.M)
 INITIALISER = re.compile(r"\ndefine internal void (@__cxx_global_var_init[.\d]*)\(((?s:.*?))\n\}")
 PURE = re.compile(
-    rf"@(llvm\.(?!mem|threadlocal).*|{MATHEMATICS}[fl]?|_ZSt\d+(f?abs|{MATHEMATICS})[Idef].*)"
+    rf"@(llvm\.(?!mem|threadlocal).*|__gxx_wasm_personality_v0"
+    rf"|{MATHEMATICS}[fl]?|_ZSt\d+(f?abs|{MATHEMATICS})[Idef].*)"
 )
 BEFORE_ALL_OTHERS = 100  # A program's own priorities begin at 101.
 # An inline variable must also be initialised in its turn, since what it reads may change till then.

@@ -21,7 +21,8 @@ def import_lowering() -> Any:
     return lower
 
 
-def finish(module: Module) -> bytes:
+def tune(module: Module) -> None:
+    """Afterwards the code has 32-bit addresses, so only `encode` can write the module."""
     data.remove_runs(module)
     lower, wide_bodies = import_lowering(), dict(module.bodies)
 
@@ -38,6 +39,10 @@ def finish(module: Module) -> bytes:
         addresses.narrow_addresses(function)
         module.bodies[index] = function.body()
     inliner.empty_unused_functions()
+
+
+def encode(module: Module) -> bytes:
+    lower = importlib.import_module("lower")
     return binary.write_sections(
         [
             (kind, content if kind == binary.CODE else lower.lower_section(kind, content, []))

@@ -14,14 +14,19 @@ from .instructions import (
     BLOCK,
     BRANCH,
     CALL,
+    CALL_INDIRECT,
     END,
     GET,
+    GLOBAL_GET,
     LOOP,
     NO_RESULT,
     OPENS_BLOCK,
+    RETHROW,
     RETURN,
     SET,
     TEE,
+    THROW,
+    TRAP,
     TRY_TABLE,
     Function,
     encode,
@@ -32,8 +37,7 @@ from .instructions import (
 MAX_LEAF, MAX_LEAF_IN_LOOP, MAX_GROWTH = 40, 160, 4000
 MAX_BYTES, MAX_BYTES_IN_LOOP = 300, 8000  # Longer callees are not worth decoding.
 MAX_LOCALS = 1000  # The sandbox refuses a function with ten times as many.
-TRAP, THROW, RETHROW, GLOBAL_GET = 0x00, 0x08, 0x0A, 0x23
-CALL_INDIRECT, TAIL_CALL, TAIL_CALL_INDIRECT = 0x11, 0x12, 0x13
+TAIL_CALL, TAIL_CALL_INDIRECT = 0x12, 0x13
 OBSTACLES = {THROW, RETHROW, TRY_TABLE, TAIL_CALL, TAIL_CALL_INDIRECT}
 
 

@@ -16,8 +16,7 @@
 static pthread_barrier_t barrier;
 static void* volatile pointer;
 
-static void* meet_twice(void* unused) {
-  pthread_barrier_wait(&barrier);
+static void* meet(void* unused) {
   pthread_barrier_wait(&barrier);
   return NULL;
 }
@@ -29,7 +28,6 @@ int main(int count, char** arguments) {
   ON("system") system("true");
   ON("popen") popen("true", "r");
   ON("execve") execl("/bin/true", "true", NULL);
-  ON("pipe") pipe((int[2]){0});
   ON("socket") socket(AF_UNIX, SOCK_STREAM, 0);
   ON("alarm") alarm(5);
   ON("setrlimit") setrlimit(RLIMIT_CPU, &(struct rlimit){5, 5});
@@ -43,6 +41,6 @@ int main(int count, char** arguments) {
   ON("out of memory") pointer = malloc(1L << 31);
   ON("null pointer") memset(pointer, 1, 4);
   ON("Aborted") abort();
-  ON("did not run") pthread_create(&thread, NULL, meet_twice, NULL);
-  ON("wait for each other") pthread_create(&thread, NULL, meet_twice, NULL), meet_twice(NULL);
+  ON("did not run") pthread_create(&thread, NULL, meet, NULL);
+  ON("deadlock") meet(NULL);
 }
