@@ -16,8 +16,8 @@ plain_steps=(build quick)
 all_steps=(sources build quick api asan tsan slow tidy instructions compile fuzz package inference
   vcp-build)
 long_steps=("${all_steps[@]}" costly repeats cmake suites browsers peers calls models learning wheels
-  science scipy buckets surviving toolchain programs comparisons libraries workflows clusters
-  conda release asan-api tsan-api pgo)
+  science scipy buckets surviving toolchain programs tools comparisons libraries workflows
+  clusters conda release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick api)
 
@@ -165,6 +165,11 @@ part - 3 'vcp_build clients/toolchain/ !examples/lua/' test_files toolchain/tool
 step programs 'Real programs from vcp-build, compared with their native builds'
 part comparisons 15 vcp_build test_toolchain vcp toolchain/real/real_suite.py
 part mesh 5 'guide !docs/guides/existing-programs.md' test_toolchain "$mesh_programs" toolchain/real/real_mesh_suite.py
+
+step tools "Twelve much-used tools with threads and libraries, compared with Debian's binaries"
+tools_suite=toolchain/real/real_tools_suite.py
+part comparisons 12 vcp_build test_toolchain vcp "$tools_suite" -k='not makefile'
+part workflow 5 vcp_build_on_mesh test_toolchain "$mesh_programs" "$tools_suite" -k=makefile
 
 step comparisons 'All generated comparisons of vcp-build with GCC, glibc and the processor'
 shares 4 tests 12 vcp_build test_exhaustively "${generated[@]}"

@@ -4,7 +4,8 @@
 
 Each figure is the least processor time of several runs, with the machine code cached. The ratio to
 native covers the whole `vcp run`. The ratio to Wasmtime leaves out loading, on both sides. The
-first run builds the programs, which takes a few minutes.
+first run builds the programs, which takes a few minutes. The last rows are tools with two threads,
+beside the processor time of all threads of Debian's binaries.
 
 With --beside, the modules run against those of another vcp-build, at the same time and on one
 core, so that a change in the machine's speed affects both alike.
@@ -25,6 +26,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/e2e"))
 
 from toolchain import real_programs as real  # noqa: E402
+from toolchain import real_tools  # noqa: E402
 
 SORT = real.Program("qsort", "", "", "")
 
@@ -37,14 +39,19 @@ def seconds(command: list[str | Path], code: int) -> float:
     return children_seconds() - before
 
 
-def build(program: real.Program) -> tuple[Path, Path]:
+def build(program: real.Program) -> tuple[list[str | Path], Path]:
+    """Returns the native program's command, and the module."""
+    if program in real_tools.MEASURED:
+        real_tools.tool_inputs()
+        variables = (f"{name}={value}" for name, value in real_tools.NATIVE_VARIABLES.items())
+        return ["env", *variables, real_tools.native(program)], real.module(program)
     if program is not SORT:
-        return real.native(program), real.module(program)
+        return [real.native(program)], real.module(program)
     BUILD.mkdir(parents=True, exist_ok=True)
     command = ["gcc", "-O2", str(ROOT / "bench/sandbox/qsort.c"), "-o"]
     subprocess.run([*command, BUILD / "qsort"], check=True)
     subprocess.run([real.VCP_BUILD, *command, BUILD / "qsort.wasm"], check=True)
-    return BUILD / "qsort", BUILD / "qsort.wasm"
+    return [BUILD / "qsort"], BUILD / "qsort.wasm"
 
 
 def run_command(program: real.Program, module: Path) -> list[str | Path]:
@@ -86,7 +93,7 @@ def measure(program: real.Program, stock: StockWasmtime | None, runs: int) -> li
     ways: list[Callable[[], float]] = [
         lambda: seconds([*run_command(program, module), "--", *program.arguments], 0),
         lambda: seconds([*run_command(program, module), "--gas=1"], 1),
-        lambda: seconds([native, *program.arguments], program.code),
+        lambda: seconds([*native, *program.arguments], program.code),
     ]
     if stock:
         ways.append(
@@ -126,7 +133,8 @@ def main() -> None:
         f"{'geometric mean':34}",
         *(f"{geometric_mean(one):17.2f}" for one in zip(*ratios, strict=True)),
     )
-    measure(SORT, stock, options.runs)
+    for program in SORT, *real_tools.MEASURED:
+        measure(program, stock, options.runs)
 
 
 if __name__ == "__main__":
