@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs a program's main in a thread, which pauses whenever a function begins or ends. The program
-// must be built with -finstrument-functions-after-inlining and -Wl,--wrap=__vcp_main.
+// Runs a program's main in a thread, which pauses whenever a function begins. The program
+// must be built with -finstrument-function-entry-bare and -Wl,--wrap=__vcp_main.
 #include <pthread.h>
-#include <sched.h>
 #include <semaphore.h>
 #include <stdlib.h>
-
-#define UNSEEN __attribute__((no_instrument_function))
 
 int __real___vcp_main(int count, char** arguments, char** environment);
 
@@ -19,7 +16,7 @@ static sem_t has_paused, may_continue;
 static __thread long calls = -1;
 static long pauses;
 
-UNSEEN static void pause_here(void) {
+void __cyg_profile_func_enter_bare(void) {
   if (calls < 0 || (++calls > EVERY_CALL && calls % 997 != 0)) return;
   const long own_calls = calls;
   calls = -1;
@@ -28,19 +25,16 @@ UNSEEN static void pause_here(void) {
   calls = own_calls;
 }
 
-UNSEEN void __cyg_profile_func_enter(void* function, void* caller) { pause_here(); }
-UNSEEN void __cyg_profile_func_exit(void* function, void* caller) { pause_here(); }
-
-UNSEEN static void check_pauses(void) {
+static void check_pauses(void) {
   if (pauses == 0) _Exit(99);
 }
 
-UNSEEN static void* run_main(void* unused) {
+static void* run_main(void* unused) {
   calls = 0;
   exit(__real___vcp_main(saved_count, saved_arguments, saved_environment));
 }
 
-UNSEEN int __wrap___vcp_main(int count, char** arguments, char** environment) {
+int __wrap___vcp_main(int count, char** arguments, char** environment) {
   pthread_t thread;
   saved_count = count, saved_arguments = arguments, saved_environment = environment;
   sem_init(&has_paused, 0, 0);

@@ -13,7 +13,7 @@ from toolchain.building import EXHAUSTIVE, VCP_BUILD, build_both, compare, writt
 pytestmark = pytest.mark.usefixtures("terminal")
 
 HERE = Path(__file__).parent
-PAUSING = ["-finstrument-functions-after-inlining", "-Wl,--wrap=__vcp_main", "pausing.o"]
+PAUSING = ["-finstrument-function-entry-bare", "-Wl,--wrap=__vcp_main", "pausing.o"]
 WAITING = f"""#include <unistd.h>\n#include "{HERE}/scenes.h"
     __attribute__((noinline)) long rest(long value) {{ return usleep(1), value % 1009; }}
     long work(long a);
