@@ -7,32 +7,59 @@
 #include "generated.h"
 #include "threads.h"
 
-enum { KIB = 1024, ALIGNMENT = 16, LAST = STRETCHES - 1 };
+enum { KIB = 1024, MIB = 1024 * KIB, ALIGNMENT = 16 };
 /// Small frames are not checked, and may reach this far into the bottom of a stretch.
 enum { RESERVE = 16 * KIB };
+/// A frame of unknown size begins only where this much is left, or else in the last stretch.
+enum { ROOM_FOR_ARRAYS = 4 * MIB };
 #define UNLIMITED (UINTPTR_MAX / 2)
 
 extern char __stack_high[];  ///< The linker puts the main stack between address 0 and this.
 static Stack* in_use;        ///< This is null on the main stack.
+/// Threads pass their unused stretches on through these, which keeps the heap in one piece.
+static void* spares[STRETCHES];
 
+/// Returns 0 beyond the last. A main stack that is larger than Linux's gives threads as much.
 static size_t size_of_stretch(int index) {
-  return index == LAST ? (size_t)__stack_high + RESERVE : (size_t)64 * KIB << 2 * index;
+  static const size_t usual[] = {0, 256 * KIB, MIB, 8 * MIB + RESERVE};
+  if (index < STRETCHES - 1) return usual[index];
+  return index == STRETCHES - 1 && (size_t)__stack_high > 8 * MIB ? (size_t)__stack_high : 0;
 }
 
 static const Stretch* stretch_at(Stack* stack, int index) {
   Stretch* const stretch = &stack->stretches[index];
   if (!stretch->top) {
-    stretch->bottom = (uintptr_t)__vcp_allocate(ALIGNMENT, size_of_stretch(index));
+    stretch->bottom =
+        (uintptr_t)(spares[index] ?: __vcp_allocate(ALIGNMENT, size_of_stretch(index)));
+    spares[index] = NULL;
     stretch->top = stretch->bottom + size_of_stretch(index);
   }
   return stretch;
+}
+
+static void give_up_stretches(Stack* stack, int first) {
+  for (int index = first; index < STRETCHES; ++index) {
+    if (!stack->stretches[index].top) continue;
+    __vcp_release(spares[index]);
+    spares[index] = (void*)stack->stretches[index].bottom;
+    stack->stretches[index] = (Stretch){};
+  }
 }
 
 static _Noreturn void report_overflow(void) {
   __vcp_log("vcp-build: ");
   __vcp_log_thread(__vcp_running);
   __vcp_log(" has filled its stack\n");
-  TRAP("a thread's stack overflowed; link the program with a larger -Wl,-z,stack-size=BYTES");
+  TRAP("a thread's stack overflowed; give it more with pthread_attr_setstacksize, or for deep ",
+       "recursion with -Wl,-z,stack-size=BYTES");
+}
+
+static int index_of(uintptr_t pointer) {
+  for (int index = 0; index < STRETCHES; ++index) {
+    const Stretch* const stretch = &in_use->stretches[index];
+    if (pointer > stretch->bottom && pointer <= stretch->top) return index;
+  }
+  report_overflow();
 }
 
 /// Returns a stack pointer with room for a frame of `size` bytes, or 0 for one of unknown size.
@@ -40,16 +67,13 @@ static _Noreturn void report_overflow(void) {
 __attribute__((used)) uintptr_t __vcp_grow_stack(uintptr_t pointer, size_t size) {
   if (!in_use) return pointer;
   __vcp_set_stack_room(0, UNLIMITED);
-  int index = 0;
-  const Stretch* stretch = in_use->stretches;
-  while (pointer <= stretch->bottom || pointer > stretch->top) {
-    if (++index > LAST) report_overflow();
-    ++stretch;
-  }
-  if (size == 0 ? index < LAST : pointer < stretch->bottom + RESERVE + size) {
+  int index = index_of(pointer);
+  const Stretch* stretch = &in_use->stretches[index];
+  if (size == 0 && size_of_stretch(index + 1) != 0) size = ROOM_FOR_ARRAYS;
+  if (pointer < stretch->bottom + RESERVE + size) {
     do {
-      if (++index > LAST) report_overflow();
-    } while (size == 0 ? index < LAST : size_of_stretch(index) < RESERVE + size);
+      if (size_of_stretch(++index) == 0) report_overflow();
+    } while (size_of_stretch(index) < RESERVE + size);
     stretch = stretch_at(in_use, index);
     pointer = stretch->top;
   }
@@ -60,8 +84,9 @@ __attribute__((used)) uintptr_t __vcp_grow_stack(uintptr_t pointer, size_t size)
 /// Checks the stack pointer of a function whose frame has an unknown size.
 __attribute__((used)) uintptr_t __vcp_check_stack(uintptr_t pointer) {
   if (!in_use) return pointer;
-  const Stretch* const last = &in_use->stretches[LAST];
-  if (pointer < last->bottom + RESERVE || pointer > last->top) report_overflow();
+  const Stretch* const stretch = &in_use->stretches[index_of(pointer)];
+  const bool is_large = stretch->top - stretch->bottom >= ROOM_FOR_ARRAYS;
+  if (!is_large || pointer < stretch->bottom + RESERVE) report_overflow();
   return pointer;
 }
 
@@ -93,10 +118,15 @@ void __vcp_run_on_stack(Stack* stack, void (*function)(void)) {
   __vcp_set_stack_room(0, 0);  // The first check then looks for the right stretch.
   stack->pointer = __vcp_enter_thread(function, stack->pointer, resumes);
   __vcp_set_stack_room(0, UNLIMITED);
+  give_up_stretches(stack, index_of(stack->pointer) + 1);
   in_use = NULL;
 }
 
 void __vcp_destroy_stack(Stack* stack) {
-  for (int index = 1; index <= LAST; ++index) __vcp_release((void*)stack->stretches[index].bottom);
+  give_up_stretches(stack, 1);
+  for (int index = 1; index < STRETCHES && !has_other_threads(); ++index) {
+    __vcp_release(spares[index]);
+    spares[index] = NULL;
+  }
   __vcp_release(stack->frames);
 }

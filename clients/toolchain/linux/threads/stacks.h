@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { STRETCHES = 4 };
+enum { STRETCHES = 5 };
 
 typedef struct {
   uintptr_t bottom, top;

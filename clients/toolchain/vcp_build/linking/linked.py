@@ -22,6 +22,8 @@ ZEROS = {
     F64: b"\x44" + bytes(8),
     V128: b"\xfd\x0c" + bytes(16),
 }
+LOADS = {I32: b"\x28", I64: b"\x29", F32: b"\x2a", F64: b"\x2b", V128: b"\xfd\x00"}
+STORES = {I32: b"\x36", I64: b"\x37", F32: b"\x38", F64: b"\x39", V128: b"\xfd\x0b"}
 # Matches any instruction but br_table and try_table. N stands for a number.
 INSTRUCTION = rb"""
       [\x02-\x04\x08\x0c\x0d\x10\x12\x20-\x26\x3f-\x42\xd0\xd2] N

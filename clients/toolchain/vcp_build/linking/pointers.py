@@ -21,6 +21,7 @@ from .linked import (
     GET,
     I32,
     I64,
+    LOADS,
     V128,
     ZEROS,
     Module,
@@ -44,9 +45,7 @@ RECEIVER = Signature(bytes([I64]), b"")
 THREAD_STARTS = (b"start", b"start_c11")
 
 GLOBAL_GET, GLOBAL_SET, SELECT, I32_EQUAL, I64_SHIFT = b"\x23", b"\x24", b"\x1b", b"\x46", b"\x86"
-LOADS = {I32: b"\x28", I64: b"\x29", F32: b"\x2a", F64: b"\x2b", V128: b"\xfd\x00"}
-STORES = {I64: b"\x37", F32: b"\x38", F64: b"\x39", V128: b"\xfd\x0b"}
-STORES[I32] = CONVERSIONS[I32, I64] + STORES[I64]
+STORES = linked.STORES | {I32: CONVERSIONS[I32, I64] + linked.STORES[I64]}
 
 
 def bytes_needed(module: Module) -> int:

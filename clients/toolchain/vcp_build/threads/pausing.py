@@ -12,7 +12,19 @@ from functools import reduce
 from operator import or_
 
 from ..linking.binary import i32_const, number, vector
-from ..linking.linked import F32, F64, I32, I64, V128, ZEROS, Module, Signature, i64_const
+from ..linking.linked import (
+    F32,
+    F64,
+    I32,
+    I64,
+    LOADS,
+    STORES,
+    V128,
+    ZEROS,
+    Module,
+    Signature,
+    i64_const,
+)
 from ..tuning.instructions import (
     BLOCK,
     BRANCH,
@@ -40,8 +52,6 @@ from .effects import EXCEPTION, NULL, Effects
 from .flow import Construct, Flow, Jump, Label, Run, Site
 
 NOT, AT_MOST, ADD, WRAP, DROP = b"\x45", b"\x4d", b"\x6a", b"\xa7", b"\x1a"
-LOADS = {I32: b"\x28", I64: b"\x29", F32: b"\x2a", F64: b"\x2b", V128: b"\xfd\x00"}
-STORES = {I32: b"\x36", I64: b"\x37", F32: b"\x38", F64: b"\x39", V128: b"\xfd\x0b"}
 SIZES = {I32: 4, I64: 8, F32: 4, F64: 8, V128: 16}
 FILLERS = ZEROS | {EXCEPTION: bytes([NULL, EXCEPTION])}
 # These are the purposes of spare locals. Those from the last one down hold packed exceptions.

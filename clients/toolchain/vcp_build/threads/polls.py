@@ -14,7 +14,7 @@ MARK_IN_IR = (
     '  call void asm sideeffect alignstack "i32.const 7365494\\0Adrop", ""()'
     " nounwind willreturn memory(inaccessiblemem: readwrite)\n"
 )
-FUNCTION = re.compile(r"^(define .*\n)((?:  .*\n|[^}\n].*\n|\n)*)", re.M)
+FUNCTION = re.compile(r"^(define .*\n)((?:[^}\n].*\n|\n)*+)", re.M)
 # The guard of a static variable is followed by a real wait.
 READ = re.compile(r"^(?=  \S+ = (load (atomic|volatile)|cmpxchg|atomicrmw) (?!.*@_ZGV))", re.M)
 COUNTS_REFERENCES = re.compile(

@@ -30,7 +30,7 @@ STACK_POINTER = 0
 # Each stretch of a stack has a reserve for a checked frame of this size, and for as many bytes of
 # unchecked frames below it.
 SMALL_FRAME = 4096
-ANY_SIZE = 0  # This asks for the last and largest stretch.
+ANY_SIZE = 0  # This asks for a large stretch.
 CONSTANT, ADD, SUBTRACT, AND, ABOVE = 0x42, 0x7C, 0x7D, 0x83, 0x56
 # A value may be unrelated to the stack pointer, be a copy of it, or lie below it. A constant is
 # known by its sign.

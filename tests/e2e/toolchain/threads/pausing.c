@@ -14,7 +14,7 @@ static int saved_count;
 static char **saved_arguments, **saved_environment;
 static sem_t has_paused, may_continue;
 static __thread long calls = -1;
-static long pauses;
+long forced_pauses;
 
 void __cyg_profile_func_enter_bare(void) {
   if (calls < 0 || (++calls > EVERY_CALL && calls % 997 != 0)) return;
@@ -23,10 +23,6 @@ void __cyg_profile_func_enter_bare(void) {
   sem_post(&has_paused);
   sem_wait(&may_continue);
   calls = own_calls;
-}
-
-static void check_pauses(void) {
-  if (pauses == 0) _Exit(99);
 }
 
 static void* run_main(void* unused) {
@@ -39,7 +35,6 @@ int __wrap___vcp_main(int count, char** arguments, char** environment) {
   saved_count = count, saved_arguments = arguments, saved_environment = environment;
   sem_init(&has_paused, 0, 0);
   sem_init(&may_continue, 0, 0);
-  atexit(check_pauses);
   pthread_create(&thread, NULL, run_main, NULL);
-  for (;; ++pauses, sem_post(&may_continue)) sem_wait(&has_paused);
+  for (;; ++forced_pauses, sem_post(&may_continue)) sem_wait(&has_paused);
 }

@@ -27,6 +27,14 @@ def pausing() -> list[str]:
     return PAUSING
 
 
+def test_the_pauses_happen(pausing: list[str]) -> None:
+    source = """extern long forced_pauses;
+        __attribute__((noinline)) long count(void) { return forced_pauses; }
+        int main() { long first = count(); printf("%ld", count() - first); }"""
+    succeed(VCP_BUILD, "cc", "-w", written("a.c", source), *pausing)
+    assert succeed("vcp", "run", "a.out") == "1"
+
+
 @pytest.mark.parametrize("part", range(torture_suite.PARTS if EXHAUSTIVE else 1))
 def test_gccs_torture_tests_with_a_pause_at_every_call(pausing: list[str], part: int) -> None:
     names = sorted(torture_suite.torture_tests().keys() - torture_suite.expected_messages().keys())
@@ -52,7 +60,8 @@ def test_exceptions_casts_and_vectors_with_a_pause_at_every_call(
     ]
     succeed(VCP_BUILD, *command, "-o", "plain")
     succeed(VCP_BUILD, *command, *pausing)
-    assert succeed("vcp", "run", "a.out") == succeed("vcp", "run", "plain") != ""
+    paused, plain = (succeed("vcp", "run", one, "--scratch-mb=1") for one in ("a.out", "plain"))
+    assert paused == plain != ""
 
 
 def test_a_module_whose_copies_would_exceed_the_limit_on_functions() -> None:

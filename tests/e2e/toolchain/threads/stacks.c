@@ -54,14 +54,27 @@ static void* use_stack(void* number) {
 
 static void* use_little(void* number) { return (void*)descend(3, (long)number); }
 
+static void* use_much(void* unused) { return (void*)use_array(20 << 20, 3); }
+
+static void* use_files(void* number) {
+  FILE* const file = fopen("/dev/null", "w");
+  const long size = fprintf(file, "%ld %f", (long)number, 0.5);
+  usleep(1000);
+  return (void*)(size + fclose(file));
+}
+
+static long run_with_stack(void* (*function)(void*), size_t size) {
+  pthread_attr_t attributes;
+  pthread_t thread;
+  pthread_attr_init(&attributes);
+  pthread_attr_setstacksize(&attributes, size);
+  pthread_create(&thread, &attributes, function, NULL);
+  return join(thread);
+}
+
 int main(int count, char** arguments) {
   SCENE("growth") SHOW(run_team(use_stack, 8));
-  SCENE("small stack") {
-    pthread_attr_t attributes;
-    pthread_t thread;
-    pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, 16384);
-    pthread_create(&thread, &attributes, use_little, NULL);
-    SHOW(join(thread));
-  }
+  SCENE("small stack") SHOW(run_with_stack(use_little, 16384));
+  SCENE("large stack") SHOW(run_with_stack(use_much, 64 << 20));
+  SCENE("many threads with files") SHOW(run_team(use_files, 400));
 }

@@ -28,14 +28,14 @@ def test_replicas_and_replays_agree(
     module: Path, programs: Any, start_daemon: Any, start_node: Any, tmp_path: Path
 ) -> None:
     daemon = start_daemon()
-    for _ in range(3):
-        start_node(daemon)
+    for name in "abc":
+        start_node(daemon, node_id=name)
     submit = ["vcp", "--server", daemon.url, "--token-file", daemon.token_file(), "submit", module]
     submit += ["--tag=kind=race", "--seed=1"]
     expected = succeed("vcp", "run", module)
     for mode in "quorum", "refereed", "recheck", "auto":
         for checkpoints in [], ["--checkpoint-gas=20000000"]:
-            assert succeed(*submit, f"--verify={mode}", *checkpoints, timeout=600) == expected
+            assert succeed(*submit, f"--verify={mode}", *checkpoints) == expected
     # The clock now decides when the sleepers wake.
     timed = succeed("vcp", "run", module, "--running-clock", "--seed=1")
     assert succeed(*submit, "--verify=recheck", "--running-clock") == timed != expected

@@ -47,6 +47,11 @@ def test_threads_that_need_not_take_turns_keep_the_order_of_release_0_6() -> Non
     assert succeed("vcp", "run", "a.out") == expected
 
 
+def test_a_large_main_stack_is_not_taken_again_by_each_thread() -> None:
+    build_both(HERE / "stacks.c", "-O2", "-Wl,-z,stack-size=134217728")
+    assert succeed("vcp", "run", "module", "growth") == succeed("./native", "growth")
+
+
 @pytest.mark.parametrize("kind", ["critical", "lock"])
 def test_openmp_excludes_other_posix_threads(kind: str) -> None:
     step = "{ const int seen = total; usleep(1); total = seen + 1; }"
