@@ -174,7 +174,7 @@ mark_start() {
 
 adapt_threads() {
   mark_start 'POLL()' thread/{{pthread_{mutex,spin},mtx}_{,try}lock,pthread_rwlock_try{rd,wr}lock}.c \
-    thread/{sem_{trywait,getvalue},pthread_join}.c
+    thread/{sem_{trywait,getvalue},pthread_join}.c time/clock_gettime.c
   mark_start 'POLL(); AWAIT("a mutex")' thread/pthread_mutex_timedlock.c
   mark_start 'AWAIT("a lock for reading")' thread/pthread_rwlock_timedrdlock.c
   mark_start 'AWAIT("a lock for writing")' thread/pthread_rwlock_timedwrlock.c
@@ -183,7 +183,9 @@ adapt_threads() {
   adapt '1i #include "waits.h"
     s/struct waiter node = /AWAIT("a condition variable"); &/' thread/pthread_cond_timedwait.c
   edit 's/a_spin\(\)/__syscall(SYS_sched_yield)/' src/thread/pthread_spin_lock.c
-  adapt '/weak_alias\(__pthread_exit, pthread_exit/d' thread/pthread_create.c # See ../linux/threads.
+  # ../linux/threads has pthread_exit, and destroys the objects of threads.
+  adapt 's/__(pthread_tsd_run_dtors|funcs_on_exit)\(\);/weak void __vcp_destroy_thread_objects(void); if (__vcp_destroy_thread_objects) __vcp_destroy_thread_objects(); &/
+    /weak_alias\(__pthread_exit, pthread_exit/d' thread/pthread_create.c exit/exit.c
   adapt 's/buf \? 1 : //' unistd/getcwd.c # A variable length would cost a stack of full size.
   adapt 's/thread == pthread_self\(\)/1/; s/name, 0UL/name, (long)thread->tid/' thread/pthread_{g,s}etname_np.c
 }

@@ -42,6 +42,11 @@ adapt_get_time() {
     include/c++/bits/locale_facets_nonio.h
 }
 
+adapt_call_once() {
+  edit '/include <bits.std_mutex.h>/a #include <bits/once.h>
+    /_Prepare_execution __exec\(/,/__throw_system_error/c __vcp_call_once(&__once._M_once, __callable);' include/c++/mutex
+}
+
 adapt_headers() {
   # Old C++ uses NULL as a number.
   sed -i 's/^#define NULL nullptr/#define NULL __null/' include/*.h
@@ -63,6 +68,7 @@ adapt_headers() {
   extend_headers
   add_other_names
   adapt_get_time
+  adapt_call_once
   # These macros for lists are Berkeley's. The file begins with their licence.
   cp /usr/include/"$(uname -m)"-linux-gnu/sys/queue.h include/sys
 }

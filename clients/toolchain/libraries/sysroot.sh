@@ -46,6 +46,7 @@ archive_libraries() {
   llvm-ar-22 dD lib/libc.a stdlib-{f,g}cvt.o stdio-fgetln.o search-t{delete,walk}.o time-{gmtime,asctime_r}.o prng-{{d,l,m,s}rand,seed,lcong}48.o \
     math-{{l,ll}{round,rint},fmax,fmin,ldexp}{,f,l}.o math-nextafterl.o
   llvm-ar-22 qcD lib/libstdc++.a "$cxx"/objects/{,*/}*.o
+  llvm-ar-22 dD lib/libstdc++.a libsupc++-atexit_thread.o # See ../linux/threads.
   llvm-ar-22 rD lib/libstdc++.a "$additions"/cxx-objects/*.o
   llvm-ar-22 qcD lib/libvcp-late.a "$additions"/late-objects/*.o
   llvm-ar-22 qcD lib/libz.a "$zlib"/objects/*.o

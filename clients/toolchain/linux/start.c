@@ -11,6 +11,9 @@ int __vcp_main(int count, char** arguments, char** environment);
 /// Null in a program that throws no exceptions.
 weak void __vcp_terminate_on_exception(void (*function)(void));
 
+/// Null in a program that creates no threads.
+weak _Noreturn void __vcp_run_thread(void (*function)(void));
+
 typedef void Constructor(void);
 /// Ends with a null pointer. ../vcp_build/linking/loader.py defines it if there are shared libraries.
 extern weak Constructor* const __vcp_library_constructors[];
@@ -27,6 +30,7 @@ static void run(void) {
 
 __attribute__((export_name("_start"))) void _start(void) {
   __vcp_start_process();
+  if (__vcp_run_thread) __vcp_run_thread(run);
   if (__vcp_terminate_on_exception) __vcp_terminate_on_exception(run);
   run();
 }

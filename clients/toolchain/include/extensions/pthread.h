@@ -17,3 +17,23 @@ enum {
     }                                          \
   }
 #endif
+
+#if defined __cplusplus && defined __EXCEPTIONS
+// As with glibc, a handler takes its turn among the destructors, and also runs for an exception.
+struct __pthread_cleanup_class {
+  void (*__function)(void*);
+  void* __argument;
+  ~__pthread_cleanup_class() {
+    if (__function) __function(__argument);
+  }
+};
+#undef pthread_cleanup_push
+#undef pthread_cleanup_pop
+#define pthread_cleanup_push(function, argument) \
+  do {                                           \
+    __pthread_cleanup_class __cleanup = {function, argument};
+#define pthread_cleanup_pop(runs)        \
+  if (!(runs)) __cleanup.__function = 0; \
+  }                                      \
+  while (0)
+#endif

@@ -48,19 +48,21 @@ int __clone(int (*function)(void*), void* stack, int flags, void* argument, ...)
   return last_id;
 }
 
-static void run_function(void) {
-  Thread* const thread = __vcp_running;
+/// Runs the function of any thread, including the main one.
+_Noreturn void __vcp_run_thread(void (*function)(void)) {
   jmp_buf end;
-  thread->end = &end;
-  if (!setjmp(end)) thread->function(thread->argument);
-  thread->end = NULL;
-  __pthread_exit(thread->self->result);
+  __vcp_running->end = &end;
+  if (!setjmp(end))
+    __vcp_terminate_on_exception ? __vcp_terminate_on_exception(function) : function();
+  __vcp_running->end = NULL;
+  __pthread_exit(__pthread_self()->result);
 }
+
+static void call_function(void) { __vcp_running->function(__vcp_running->argument); }
 
 void __vcp_thread_main(void) {
   __vcp_locals_offset = __vcp_create_locals();
-  if (__vcp_terminate_on_exception) __vcp_terminate_on_exception(run_function);
-  run_function();
+  __vcp_run_thread(call_function);
 }
 
 /// Runs the destructors of the thread's functions first, as glibc does.

@@ -11,7 +11,7 @@ MACROS = ["__wasm_atomics__", "__wasm_bulk_memory__", "__STDCPP_THREADS__"]
 OPTIONS = [
     word for one in FEATURES for word in ("-Xclang", "-target-feature", "-Xclang", f"+{one}")
 ]
-OPTIONS += [f"-U{one}" for one in MACROS]
+OPTIONS += ["-Wno-builtin-macro-redefined", *(f"-U{one}" for one in MACROS)]
 ATTRIBUTES = re.compile(r"^attributes .*\+atomics.*", re.M)
 ADDED = re.compile(rf"\+(?={'|'.join(FEATURES)})")
 

@@ -78,9 +78,39 @@ struct Farewell {
 };
 
 void* exit_early(void*) {
-  thread_local Farewell second{"The thread's variable goes second."};
+  const auto print = [](void* text) { puts((char*)text); };
+  pthread_key_t key;
+  pthread_key_create(&key, print);
+  pthread_setspecific(key, "The key goes last.");
+  thread_local Farewell third{"The thread's variable goes third."};
+  pthread_cleanup_push(print, (void*)"The handler goes second.");
   const Farewell first{"The local variable goes first."};
   pthread_exit(&total);
+  pthread_cleanup_pop(false);
+}
+
+void end_main_thread(bool with_pthread_exit) {
+  const Farewell local{"The local variable goes first."};
+  if (with_pthread_exit) pthread_exit(nullptr);
+  thread_local Farewell own{"The thread's variable goes before the static one."};
+  static Farewell shared{"The static variable goes last."};
+}
+
+void call_once_and_fail() {
+  std::once_flag flag;
+  int attempts = 0;
+  run_threads(5, [&](int) {
+    try {
+      std::call_once(flag, [&] {
+        // A promise uses std::call_once too.
+        std::async(std::launch::async, [] { std::this_thread::sleep_for(1ms); }).get();
+        if (++attempts < 3) throw attempts;
+      });
+    } catch (int) {
+      ++total;
+    }
+  });
+  SHOW(attempts * 10 + total);
 }
 
 void use_futures() {
@@ -128,6 +158,9 @@ int main(int, char** arguments) {
   SCENE("spin in handler") run_threads(3, spin_in_handler);
   SCENE("static") run_threads(3, [](int) { SHOW(slow_constant()); });
   SCENE("exit") SHOW(join(start(exit_early, 0)) == (long)&total);
+  SCENE("main returns") end_main_thread(false);
+  SCENE("main exits") end_main_thread(true);
+  SCENE("call_once") call_once_and_fail();
   SCENE("futures") use_futures();
   SCENE("C++20") use_newer_tools();
 }
