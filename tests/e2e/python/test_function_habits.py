@@ -183,7 +183,7 @@ def test_a_script_is_warned_only_of_its_settings_for_packages(load, tmp_path):
     "import decimal\ndecimal.getcontext().prec = 50\ndef f(): decimal.getcontext().prec = 50",
 ])
 def test_a_function_that_is_right_gets_no_warning_and_no_watcher(load, source):
-    assert b"riders" not in define(load(source).f).files[".ambient_vcp/function"]
+    assert b"riders.watch" not in define(load(source).f).files[".ambient_vcp/function"]
 
 
 def test_a_variable_that_calls_get_needs_no_warning(load):

@@ -32,6 +32,7 @@ from ..tasks.waiting import AsyncTask
 from .definition import Call
 from .environment import Environment
 from .habits.file_reports import FileReports
+from .lacks import lacks_in
 from .printed import may_contain_text, show_text, split_output
 from .remote import SCRATCH_BYTES, Remote
 from .result_riders import EXCEPTIONS, FRAMING, PATHS, with_rider
@@ -234,6 +235,8 @@ class Calls:
                 f"{self.definition.name} read sys.argv, which has none of this script's arguments "
                 "on nodes; parse them in the caller, and pass the values"
             )
+        for lack in lacks_in(task.shown_log):
+            warn_of_difference(f"{self.definition.name} {lack}")
         self._warnings.compare_filters(task.shown_log)
         log = task.shown_log if self.remote.packages else ""
         if native := sorted(set(FAILED_IMPORT.findall(log))):

@@ -44,6 +44,7 @@ class Usage:
     annotating: set[str] = field(default_factory=set)  # first names of the annotations of fields
     chains: dict[str, set[Chain]] = field(default_factory=dict)  # by variable
     imports: list[Import] = field(default_factory=list)
+    searches_module: bool = False  # whether it may look up global names that it does not mention
 
     @staticmethod
     def of(code: CodeType, node: ast.AST) -> Usage:
@@ -51,6 +52,7 @@ class Usage:
         for part in codes_in(code):
             usage._add_code(part)
         usage._add_syntax(node)
+        usage.searches_module = _searches_module(node)
         for annotation in field_annotations(node):
             usage.annotating.update(re.findall(r"\w+", ast.unparse(annotation))[:1])
         return usage
@@ -81,6 +83,39 @@ class Usage:
             guarded = node.body if isinstance(node, ast.Try) and node.handlers else []
             children = ast.iter_child_nodes(node)
             pending += [(child, chain, is_guarded or child in guarded) for child in children]
+
+
+def _searches_module(top: ast.AST) -> bool:
+    found, harmless = set(), set()
+    for node in ast.walk(top):
+        match node:
+            case ast.Attribute(owner, name) if name not in ("__dict__", "get", "items", "values"):
+                harmless.add(owner)  # A missing attribute raises an error.
+            case ast.Subscript(owner, ast.Constant("__name__")) | ast.Call(
+                ast.Attribute(owner, "get"), [ast.Constant("__name__"), *_]
+            ):
+                harmless.add(owner)
+        if _is_own_module(node):
+            found.add(node)
+    return bool(found - harmless)
+
+
+def _is_own_module(node: ast.AST) -> bool:
+    """Returns whether an expression gives the function's module or its global variables."""
+    match node:
+        case ast.Attribute(_, "__globals__" | "f_globals"):
+            return True
+        case ast.Call(ast.Name("getmodule") | ast.Attribute(_, "getmodule")):
+            return True
+        case (
+            ast.Subscript(ast.Attribute(_, "modules"), key, ast.Load())
+            | ast.Call(ast.Attribute(ast.Attribute(_, "modules"), "get"), [key, *_])
+            | ast.Call(ast.Name("__import__" | "import_module"), [key, *_])
+            | ast.Call(ast.Attribute(_, "import_module"), [key, *_])
+        ):
+            text = ast.unparse(key)
+            return text in ("__name__", "'__main__'") or text.endswith(".__module__")
+    return False
 
 
 @functools.lru_cache(maxsize=4096)

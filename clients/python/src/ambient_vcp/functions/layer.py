@@ -96,6 +96,7 @@ class Layer(Encoder):
         self._has_own_habits = below is None
         self.files: dict[str, Path | bytes] = {}  # those that its values bring along, by path
         self.frozen: dict[int, dict[str, Any]] = {}  # earlier copies of namespaces, by their ids
+        self.finds_methods = True  # whether it sends the static and class methods of libraries
         self.warnings: list[str] = []
         self.random_generators: list[tuple[object, tuple[str, ...]]] = []  # with their trails
         self.done: set[object] = set(below.done) if below else set()  # see `is_new`

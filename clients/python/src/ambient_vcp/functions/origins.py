@@ -10,7 +10,7 @@ import os
 import sys
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from types import FunctionType, ModuleType
+from types import FunctionType, MethodType, ModuleType
 from typing import Any
 
 THIS_PACKAGE = __name__.partition(".")[0]
@@ -65,6 +65,23 @@ class Origins:
             if (key := self._members[module].get(id(value))) and vars(found).get(key) is value:
                 return [module, key]
         return None
+
+    def owner_of(self, method: FunctionType | MethodType) -> tuple[object, str] | None:
+        """Returns the object and the attribute that give a library's method, if its function has
+        no import path, as that of a class method or a static method has not."""
+        function = method.__func__ if isinstance(method, MethodType) else method
+        if not isinstance(function, FunctionType) or not self.is_imported(function.__module__):
+            return None
+        if not self.is_imported(function.__globals__.get("__name__")) or self.import_path(function):
+            return None
+        *classes, name = function.__qualname__.split(".")
+        if isinstance(method, MethodType):
+            owner = method.__self__
+        else:
+            module: object = sys.modules.get(function.__module__)
+            owner = functools.reduce(_member, classes, module)
+        is_found = owner is not None and getattr(owner, name, None) == method
+        return (owner, name) if is_found else None
 
     def _homes(self, value: Any) -> Iterator[str]:
         """Yields the modules that may export a value. Parents come first, because the private

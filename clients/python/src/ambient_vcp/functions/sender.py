@@ -80,8 +80,8 @@ class Sender(Layer):
         sending_science.provide_for_results(self)
         if self._has_own_habits:
             watch_code(self)
-            watch_refusals(self)
             keep_printed_text(self)
+            watch_refusals(self)  # It completes the stream for printed text.
         watch_paths(self, may_lose)
 
     def _content(self, value: Any) -> Any:
@@ -107,6 +107,8 @@ class Sender(Layer):
         if not (home and self.origins.of(home) is Origin.LOCAL):
             if id(value) not in self.keys and (tree := self._imported(value)):
                 return tree
+        if is_function and (tree := self._library_method(value)):
+            return tree
         if is_function:
             return sending_functions.send_function(self, value)
         if id(value) not in self.keys:
@@ -127,11 +129,15 @@ class Sender(Layer):
         self._refer_to(".".join(path))
         return {"__import__": path}
 
+    def _library_method(self, value: Any) -> Any:
+        found = self.finds_methods and self.origins.owner_of(value)
+        return found and self.reduce(getattr, found)
+
     def _refer_to(self, name: str) -> None:
         if self.trail and (self.trail[-1], name) in self.habits.aliases:
             return  # Each use of this variable has been judged.
         if name not in self.habits.references and is_notable(name):
-            self.own_habits().add_reference(name)
+            self.own_habits().add_value(name)
 
     def _other(self, value: Any) -> Any:
         kind = type(value)
@@ -153,6 +159,9 @@ class Sender(Layer):
             return tree
         if kind is MethodType and value.__name__ not in self.habits.names:
             self.own_habits().names.add(value.__name__)  # It can be called without its name.
+        if kind is MethodType and sending_science.unwrapped(value.__func__) is value.__func__:
+            if tree := self._library_method(value):
+                return tree
         if RANDOM_GENERATORS.fullmatch(type_name(kind)):
             self.random_generators.append((value, self.trail))
         return self.reduce(*reduced(value))

@@ -124,6 +124,11 @@ def _differences(function: str, usage: Usage) -> Iterable[str]:
         yield f"{function} sets the global {stored} on the node only, for one call"
     if dynamic := ", ".join(sorted(usage.loaded & DYNAMIC)):
         yield f"{function} uses {dynamic}, which cannot see the file's names on a node"
+    if usage.searches_module:
+        yield (
+            f"{function} looks up names in its own module, but a node has only those that the "
+            "code mentions; use a dictionary of the functions or values instead"
+        )
     if "__subclasses__" in usage.mentioned:
         yield f"{function} uses __subclasses__, but a node has only the classes that a call names"
 
@@ -161,8 +166,10 @@ def _evaluated_again(
     evaluated all defaults on the node."""
     if type(value) in (*PLAIN, int):
         return None
+    trial = type(layer)(layer.context, layer)
+    trial.finds_methods = not layer.context.terms.is_reusable  # Release 0.6.0 evaluated them again.
     with contextlib.suppress(TypeError):
-        type(layer)(layer.context, layer).write(value)
+        trial.write(value)
         return None
     text = ast.unparse(expression)
     layer.warnings.append(

@@ -7,7 +7,6 @@ import functools
 import inspect
 import operator
 import sys
-from types import FunctionType
 from typing import Any
 
 from ..calls.encoding import type_name
@@ -37,9 +36,9 @@ def provide_for_results(layer: Layer) -> None:
         run_first(layer, science.install, TABLES)
 
 
-def unwrapped(function: FunctionType) -> Any:
+def unwrapped(function: Any) -> Any:
     """Returns a transformer's method as its class defines it. A node wraps it again."""
-    is_wrapper = function.__globals__.get("__name__") == "sklearn.utils._set_output"
+    is_wrapper = getattr(function, "__globals__", {}).get("__name__") == "sklearn.utils._set_output"
     return vars(function).get("__wrapped__", function) if is_wrapper else function
 
 

@@ -29,7 +29,13 @@ REFUSED = {
         refusals.watch_threads
     ),
     rf"({'|'.join(refusals.MISSING_MODULES)})\b.*": refusals.watch_imports,
+    r"_?locale\b.*|calendar\.(Locale|different_locale).*": refusals.watch_locales,
 }
+# With these names, the bytes of an array may matter.
+ARRAY_BYTES = {"frombytes", "tobytes", "fromfile", "tofile", "itemsize", "byteswap", "memoryview"}
+ARRAY_BYTES |= {"bytes", "bytearray", "readinto"}
+# With these references, a call may import modules whose source the caller does not examine.
+IMPORTERS = r"(sys\.path|importlib|runpy)\b.*"
 # The references for which a call gets `refusals.watch_arguments`.
 COMMAND_LINE = r"(sys\.argv|argparse|optparse)\b.*"
 # The references for which a call gets the rider `framing`.
@@ -52,19 +58,32 @@ def watch_code(layer: Layer) -> None:
 def watch_refusals(layer: Layer) -> None:
     if layer.context.terms.is_reusable:
         return
-    imports = {it.module for source in layer.habits.functions for it in usage_of(source).imports}
-    watchers = [
-        watcher
+    context, habits = layer.context, layer.habits
+    imports = {it.module for source in habits.functions for it in usage_of(source).imports}
+    has_modules = habits.imports_files or habits.refers_to(IMPORTERS)
+    has_modules |= "__import__" in habits.names
+    has_unseen_code = has_modules or context.has_packages
+    needed: dict[Any, object] = {
+        watcher: habits.refers_to(references) or any(re.match(references, it) for it in imports)
         for references, watcher in REFUSED.items()
-        if layer.habits.refers_to(references) or any(re.match(references, it) for it in imports)
-    ]
-    if sys.argv[1:] and layer.habits.refers_to(COMMAND_LINE):
-        watchers.append(refusals.watch_arguments)
-    if layer.habits.opens_descriptor:
-        watchers.append(refusals.watch_stdout)
+    }
+    needed |= {
+        refusals.watch_arguments: sys.argv[1:] and habits.refers_to(COMMAND_LINE),
+        refusals.watch_stdout: habits.opens_descriptor or has_modules,
+        refusals.divert_stdout: has_unseen_code,
+        refusals.complete_stdout: context.terms.returns_printed,
+        refusals.watch_structs: habits.may_pack_longs,
+        refusals.note_cast: habits.casts_to_longs,
+        refusals.watch_hashes: habits.uses_hashes,
+        refusals.watch_seeds: habits.refers_to(r"random\b.*") and habits.names & {"seed", "Random"},
+        refusals.watch_dates: has_unseen_code or "strftime" in habits.names,
+    }
+    watchers: list[Any] = [(watcher,) for watcher, is_needed in needed.items() if is_needed]
+    if habits.refers_to(r"array\.array\b.*"):
+        watchers.append((refusals.watch_arrays, not ARRAY_BYTES.isdisjoint(habits.names)))
     for watcher in watchers:
         run_first(layer, refusals.install)
-        run_first(layer, watcher)
+        run_first(layer, *watcher)
 
 
 def keep_printed_text(layer: Layer) -> None:

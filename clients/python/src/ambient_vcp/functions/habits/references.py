@@ -25,6 +25,8 @@ from .scopes import Scope
 ENVIRONMENT = r"os\.(environ|getenv)\b.*|[\w.]*path\.expandvars\b.*"
 ACCESSORS = ("environ", "getenv")
 LOCAL_TIME = r"(time\.(localtime|mktime|ctime)|datetime\.(\w+\.)*fromtimestamp)\(1\)"
+STRUCT = re.compile(r"_?struct\.(Struct|calcsize|\w*pack\w*)")
+NATIVE_WORDS = re.compile(r"(?![<>=!]).*[lLnNP]")  # in a format of `struct`
 # scikit-learn gives joblib its calls in this wrapper, which takes its settings along.
 SKLEARN_CALL = "sklearn.utils.parallel._FuncWrapper"
 
@@ -38,6 +40,9 @@ LOUD = re.compile(
     r"open|l?stat|get(size|mtime)|(read|write|save|copy)(_\w+|txt|z|file|2)?|load(txt)?|to_\w+"
     r"|genfromtxt|(from|to)file|\w+File|parse|input"
 )
+# A pool's initializer may be one of these itself.
+STANDARD_SETTERS = {"setfirstweekday", "field_size_limit", "setlocale", "add_type"}
+STANDARD_SETTERS |= {"register_adapter", "register_converter", "register_dialect"}
 # With these names, printed or logged text may end up in a result or a file.
 CAPTURES = {"redirect_stdout", "redirect_stderr", "addHandler", "dictConfig", "fileConfig"}
 CAPTURES |= {"FileHandler", "StreamHandler", "addFilter", "getvalue"}
@@ -62,6 +67,9 @@ class Habits:
     modules: dict[str, str] = field(default_factory=dict)  # the files of the caller's modules
     catches: bool = False  # whether it handles exceptions
     opens_descriptor: bool = False  # whether it may open the real standard output by its number
+    may_pack_longs: bool = False  # whether a format of `struct` may depend on the size of words
+    casts_to_longs: bool = False  # as `memoryview.cast("l")` does
+    uses_hashes: bool = False  # whether it calls `hash`, other than for sets and dictionaries
     imports_files: bool = False  # whether it imports a module that is sent as a file
     new_syntax: str = ""  # why the default version of Python cannot compile it
 
@@ -73,6 +81,12 @@ class Habits:
         self.names.add(reference.partition("(")[0].rpartition(".")[2])
         if is_reading(reference):
             (self.logged if is_logged else self.constants).add((reference, method))
+
+    def add_value(self, name: str) -> None:
+        """Notes a function or class that travels as a value, and so may get any arguments."""
+        self.add_reference(name)
+        self.may_pack_longs |= bool(STRUCT.fullmatch(name))
+        self.uses_hashes |= name == "builtins.hash"
 
     def add_function(
         self,
@@ -106,9 +120,13 @@ class Habits:
                 self.aliases.add((mention.root, name))
             if name:
                 self.add_reference(name + call, method, is_logged)
+            if STRUCT.fullmatch(name):
+                self.may_pack_longs |= not all(map(_has_portable_format, uses))
+        self.uses_hashes |= "hash" in usage.loaded and function.__name__ != "__hash__"
         self.names |= usage.mentioned | syntax.names
         self.variables |= syntax.texts
         self.catches |= syntax.catches
+        self.casts_to_longs |= syntax.casts_to_longs
         self.opens_descriptor |= syntax.opens_descriptor
         self.new_syntax = self.new_syntax or source.new_syntax
         self.imports_files |= any(it.partition(".")[0] in files for it in syntax.imported.values())
@@ -218,6 +236,8 @@ def is_notable(reference: str) -> bool:
     last = reference.rpartition(".")[2]
     if last in QUIET or LOUD.fullmatch(last) or is_reading(reference):
         return True
+    if STRUCT.fullmatch(reference) or last in ("hash", "strftime", *STANDARD_SETTERS):
+        return True
     starts = "tempfile.", "decimal.", "random.", "numpy.random.", "os.", SKLEARN_CALL
     return reference.startswith((*starts, "subprocess.", "sys.setrecursionlimit", "sys.set_int_"))
 
@@ -232,6 +252,7 @@ class _Syntax:
     names: set[str]
     texts: set[str]
     catches: bool
+    casts_to_longs: bool
     opens_descriptor: bool
 
 
@@ -255,15 +276,51 @@ def _syntax_of(source: Source) -> _Syntax:
     keywords = {node.arg for node in nodes if isinstance(node, ast.keyword)}
     if "basicConfig" in usage_of(source).mentioned and keywords & {"filename", "stream", None}:
         names.add("addHandler")
+    names |= {it for it in keywords if it == "detect_types"} | _implied_by_formats(nodes)
     return _Syntax(
         list(mentions.values()),
         imported,
         names=names,
         texts=_variables_read(nodes),
         catches=ast.ExceptHandler in kinds,
+        casts_to_longs=any(map(_casts_to_longs, nodes)),
         # Without closefd, discarding the stream closes the descriptor, and the call fails.
         opens_descriptor="closefd" in keywords or any(map(_opens_stdout, nodes)),
     )
+
+
+def _implied_by_formats(nodes: list[ast.AST]) -> set[str]:
+    """Returns the functions that specifications such as `{day:%d}` and `{count:n}` call."""
+    specifications = []
+    for node in nodes:
+        match node:
+            case ast.FormattedValue(format_spec=ast.JoinedStr(parts)):
+                texts = (str(it.value) for it in parts if isinstance(it, ast.Constant))
+                specifications.append("".join(texts))
+                if [type(it) for it in parts] == [ast.FormattedValue]:
+                    specifications.append("%c")  # It can be any specification.
+            case ast.Call(ast.Name("format"), [_, given]):
+                specifications.append(str(given.value) if isinstance(given, ast.Constant) else "%c")
+            case ast.Constant(str(text)):
+                specifications += re.findall(r"\{[\w.]*:([^{}]*)\}", text)
+    implied = {"strftime": r".*%.+", "localeconv": r"[^%]*n"}
+    return {it for it in implied if any(map(_compiled(implied[it]).fullmatch, specifications))}
+
+
+def _has_portable_format(call: ast.Call | None) -> bool:
+    match call.args[0] if call and call.args else None:
+        case ast.Constant(str(text)):
+            return not NATIVE_WORDS.match(text)
+        case ast.JoinedStr([ast.Constant(str(text)), *_]) | ast.BinOp(ast.Constant(str(text))):
+            return text.startswith(tuple("<>=!"))
+    return False
+
+
+def _casts_to_longs(node: ast.AST) -> bool:
+    match node:
+        case ast.Call(ast.Attribute(_, "cast"), [ast.Constant("l" | "L" | "@l" | "@L"), *_]):
+            return True
+    return False
 
 
 def _opens_stdout(node: ast.AST) -> bool:

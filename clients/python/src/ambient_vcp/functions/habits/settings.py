@@ -8,14 +8,16 @@ from __future__ import annotations
 
 import decimal
 import functools
+import locale
 import re
 import sys
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from importlib import metadata
+from typing import Any
 
 from ...interpreter import LINKED_MODULES
 from ..origins import top_level
-from .references import ENVIRONMENT, Habits
+from .references import ENVIRONMENT, STANDARD_SETTERS, Habits
 from .top_level import Change, changes_of
 
 # The settings that matter only to some users of their module, with the names that those use.
@@ -26,15 +28,36 @@ AFFECTED = {
     r"os\.(environ|putenv)": ENVIRONMENT,
     r"sys\.setrecursionlimit": r"RecursionError|getrecursionlimit",
     r"warnings\.(simplefilter|filterwarnings)": r"\w*Warning|warn|numpy\..*",
+    r"calendar\.setfirstweekday": (
+        r"calendar\.(?!isleap|leapdays|monthrange|weekday|timegm|(day|month)_|[A-Z]).*"
+    ),
+    r"csv\.field_size_limit": r"_?csv\.(reader|DictReader)\b.*",
+    r"sqlite3\.register_converter": r"detect_types|PARSE_(DECLTYPES|COLNAMES)",
+    r"locale\.setlocale": r"_?locale\..*|localeconv|str[fp]time|(day|month)_(name|abbr)",
+    r"xml\..*\.register_namespace": r"xml\..*\.(tostring\w*|dump)\b.*|write",
+    r"copyreg\.pickle": r"(_?pickle|copy)\..*",
+    r"codecs\.register(_error)?": r"codecs\..*|encode|decode",
+}
+LOCALE_CATEGORIES = locale.LC_COLLATE, locale.LC_MONETARY, locale.LC_NUMERIC, locale.LC_TIME
+# For these setters, the module shows whether they have run and changed anything.
+HAS_DEFAULT: dict[str, Callable[[Any], bool]] = {
+    "calendar.setfirstweekday": lambda module: module.firstweekday() == 0,
+    "csv.field_size_limit": lambda module: module.field_size_limit() == 128 << 10,
+    "locale.setlocale": lambda module: all(
+        is_plain_locale(module.setlocale(it)) for it in LOCALE_CATEGORIES
+    ),
 }
 # This matches the name and statement of a change that affects no result, or that `_states` sees.
 HARMLESS = re.compile(
     r"""(logging|atexit|signal|multiprocessing|faulthandler|gc|tqdm|loguru|joblib)\b
+      | (asyncio|threading|tracemalloc)\b | sqlite3\.enable_callback | mimetypes\.init\ .*\(\)
       | sys\.(?!setrecursionlimit) | os\.environ\ .*_THREADS | warnings\.(?!.*'error')
       | pandas\..*chained_assignment
       | decimal\.[gs]etcontext | numpy\.seterr | mpmath\.(mp|iv)\.(dps|prec)\b""",
     re.VERBOSE,
 )
+# A script makes these calls for its own work, or `_states` and the riders see their effects.
+OWN_WORK = re.compile(r"(random|sys|warnings)\.|numpy\.(?!set_printoptions)")
 # Other ways in which a function can make a setting itself.
 EQUIVALENTS = {
     "dps": ("prec", "workdps", "workprec"),
@@ -68,6 +91,11 @@ def lost_settings(
                     f"{name} runs without the setting {change.name} ({change.place}), because a "
                     f"module's top level does not run on nodes; {REMEDY}"
                 )
+
+
+def is_plain_locale(name: str) -> bool:
+    """Returns whether a locale formats and sorts as the only one of the sandbox does."""
+    return name.partition(".")[0] in ("C", "POSIX")
 
 
 def _states(habits: Habits, packages: Collection[str]) -> Iterator[tuple[str, str]]:
@@ -111,15 +139,24 @@ def _decimal_is_adjusted() -> bool:
 
 
 def _is_made(setter: str, habits: Habits) -> bool:
+    if setter in STANDARD_SETTERS and setter in habits.names:
+        return True
     return not habits.changed.isdisjoint((setter, *EQUIVALENTS.get(setter, ())))
 
 
 def _matters(change: Change, habits: Habits, packages: Collection[str]) -> bool:
     if (users := _users_of(change)) is None:
         return False
+    package = top_level(change.name)
+    if change.name in HAS_DEFAULT:
+        if package not in sys.modules or HAS_DEFAULT[change.name](sys.modules[package]):
+            return False
+    if change.in_script and package == "numpy" and change.is_call:
+        # Most scripts set the format of arrays only for what they print.
+        if package not in packages or "print" in habits.names:
+            return False
     if users:
         return habits.refers_to(users) or any(map(re.compile(users).fullmatch, habits.names))
-    package = top_level(change.name)
     return package in packages or any(package in _dependencies(it) for it in packages)
 
 
@@ -134,16 +171,16 @@ def _users_of(change: Change) -> str | None:
         return None
     if not change.is_named_so and (is_known or change.in_script):
         return None
-    # A script seeds generators and filters warnings for its own work. No pool's workers get those.
-    if change.in_script and (is_standard or package == "numpy"):
-        if change.is_call or package == "os":
-            return None
+    if change.in_script and (package == "os" or (change.is_call and OWN_WORK.match(change.name))):
+        return None
     if package == "pandas" and "display" in change.statement:
         return None if change.in_script else r"to_(string|html)"
     for setting, users in AFFECTED.items():
         if re.fullmatch(setting, change.name):
             return users
-    return rf"{package}\b.*" if is_standard else ""
+    if is_standard and change.name.endswith(".register"):  # This concerns one abstract class.
+        return rf"{re.escape(change.name.removesuffix('.register'))}\b.*"
+    return rf"_?{package}\b.*" if is_standard else ""
 
 
 @functools.cache

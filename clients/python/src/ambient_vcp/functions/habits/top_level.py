@@ -22,7 +22,7 @@ MAIN_TESTS = ("__name__ == '__main__'", "'__main__' == __name__")
 SETTER = re.compile(
     r"(set|use|enable|disable|register|init|config(ure)?)(_\w+|[A-Z]\w*)?"
     r"|seed|set(err|state|locale|firstweekday|recursionlimit)|simplefilter|filterwarnings"
-    r"|field_size_limit|add_type|putenv"
+    r"|field_size_limit|add_type|putenv|add_charset|(bind)?textdomain|reset_tzpath"
 )
 
 
@@ -174,7 +174,8 @@ class _Scan:
                     for statement in function.body:
                         self._run(self._modules[home], statement)
                 continue
-            is_named_so = mention.is_changed or SETTER.fullmatch(last) is not None
+            is_setter = SETTER.fullmatch(last) is not None or name == "copyreg.pickle"
+            is_named_so = mention.is_changed or is_setter
             is_alone = isinstance(node, ast.Expr) and node.value is mention.call
             if (is_named_so or is_alone) and self._origins.is_imported(name):
                 if not _works_on_an_object(module, mention.call, top_level(name)):
@@ -185,6 +186,8 @@ class _Scan:
 
 def _works_on_an_object(module: _Module, call: ast.Call | None, package: str) -> bool:
     """Returns whether a call is like `networkx.set_node_attributes(graph, ...)`."""
+    if package in sys.stdlib_module_names:  # It has methods for that purpose.
+        return False
     match call:
         case ast.Call(args=[ast.Name(variable), _, *_]) if variable not in module.variables:
             return True
