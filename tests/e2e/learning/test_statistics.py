@@ -43,7 +43,8 @@ def study(load, fl, mesh, background, tmp_path):
     return run
 
 
-@pytest.mark.filterwarnings("error:(?!.*'sex' match none):ambient_vcp.MeshWarning")
+@pytest.mark.filterwarnings(
+    "error:(?!.*('sex' match none|'age' .2 of 279. lie|missing in 'beds')):ambient_vcp.MeshWarning")
 @pytest.mark.parametrize("is_secure", [False, True])
 def test_results_equal_those_of_pandas_at_any_scale(study, np, pd, is_secure):
     draw = np.random.default_rng(1)
@@ -147,7 +148,8 @@ def test_codes_match_their_categories_and_the_rest_is_named(study, np):
     with pytest.warns(MeshWarning, match="2 values of 'sex' match none") as told:
         found = job.result()
     assert [each.histogram for each in found.values()] == [[1, 2]] * 3 + [[1, 0]]
-    assert (len(told), found["sex"].epsilon) == (1, None)
+    assert "missing in 'code' (1 of 4);" in str(told[0].message)
+    assert (len(told), found["sex"].epsilon) == (2, None)
 
 
 def test_each_kind_of_bad_value_has_its_own_reason(fl, np, pd):
@@ -400,6 +402,18 @@ def test_the_owner_is_warned_of_many_missing_or_clipped_values(study, ledger, no
     missing, clipped = (str(each.message) for each in told)
     assert "many values are missing in 'age' (about 500 of 1500);" in missing
     assert "of 'months' (about 750 of 1500) lie outside" in clipped
+
+
+def test_exact_statistics_warn_of_codes_and_gaps(study):
+    ages = [0, 100] * 50
+    table = {"age": ages, "coded": ages[2:] + [999] * 2, "gaps": ages[20:] + [None] * 20,
+             "few_gaps": ages[5:] + [None] * 5, "unbounded": [999] * 100}
+    job = study([table], dict.fromkeys(table, EDGES) | {"unbounded": None})
+    with pytest.warns(MeshWarning) as told:
+        job.result()
+    missing, outside = (str(each.message) for each in told)
+    assert missing.startswith("many values are missing in 'gaps' (20 of 100);")
+    assert outside.startswith("values of 'coded' (2 of 100) lie outside the bins, and count in full")
 
 
 @pytest.mark.parametrize("epsilon", [None, 5])

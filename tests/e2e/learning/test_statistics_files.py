@@ -94,6 +94,8 @@ def test_a_huge_line_does_not_fill_the_memory(path, read):
     (b'age\n"1,234"', {}, "as numbers: '1,234'"),
     (b"age\n1.234", {"decimal": ","}, "as numbers: '1.234'"),
     (b"age\n1.5", {"decimal": ","}, "decimal='.'"),
+    (b"age\n1.5", {"decimal": ",", "thousands": "."}, "as numbers: '1.5'"),
+    (b"age;id\n1.721;1\n54;2", {"separator": ";"}, "dots in 'age' (1.721) could all separate"),
     ("age,town\n1,Köln".encode(), {"encoding": "latin-1"}, "encoding='utf-8'"),
     (b"age\n1\n", {"encoding": "utf-16"}, "encoding='utf-8'"),
     (b'age\n"1' + b"\n1" * 20, {}, "line 2: a cell has a stray quote"),
@@ -122,9 +124,11 @@ def test_the_check_also_takes_columns_and_uses_none_up(fl):
 
 def test_bad_arguments_are_refused(fl, path):
     policy = fl.Policy(COLUMNS)
-    for name, value in ("separator", ";;"), ("decimal", ";"), ("encoding", "hex"):
+    for name, value in ("separator", ";;"), ("decimal", ";"), ("encoding", "hex"), ("thousands", "_"):
         with pytest.raises(ValueError, match=name):
             policy.check(path, **{name: value})
+    with pytest.raises(ValueError, match="needs decimal=','"):
+        policy.check(path, thousands=".")
     with pytest.raises(ValueError, match="save the table as plain CSV"):
         policy.check("patients.xlsx")
     with pytest.raises(TypeError, match="only to a CSV file"):
@@ -143,3 +147,27 @@ def test_a_compressed_file_is_refused_whatever_its_name(fl, path):
     path.write_bytes(gzip.compress(b"age\n1"))
     with pytest.raises(ValueError, match="save the table as plain CSV"):
         fl.Policy(COLUMNS).check(path)
+
+
+def test_dots_are_doubted_only_between_semicolons_and_until_the_site_decides(fl, path):
+    policy = fl.Policy({"days": [0, 3000], "dose": [0, 9], "code": ["1.100"]})
+    lines = "days;dose;code;other\n854;0.125;1.100;1.000\n1.721;1.250;1.100;2.000\n"
+    path.write_text(lines)
+    [problem] = policy.check(path, separator=";")
+    assert problem.startswith("the dots in 'days' (1.721) could")
+    assert policy.check(path, separator=";", thousands="") == []
+    assert fl.Policy({"days": [0, 3000]}).check(path, separator=";", decimal=",",
+                                                thousands=".") == []
+    path.write_text(lines.replace(";", ","))
+    assert policy.check(path) == []
+
+
+@pytest.mark.parametrize(("thousands", "decimal", "mark"), [
+    (".", ",", "."), (",", ".", ","), (" ", ",", "\u202f"), (" ", ".", " "), ("'", ".", "\u2019")])
+def test_a_thousands_mark_counts_only_between_groups(path, read, thousands, decimal, mark):
+    cells = ["854", "1_721", "-1_234_567:5", "1721:5", "1_72", "0_721", "1234_567", "1:234_567"]
+    lines = (cell.replace("_", mark).replace(":", decimal) + ";None\n" for cell in cells)
+    path.write_text("age;town\n" + "".join(lines))
+    ages = [age for age, _ in read(separator=";", decimal=decimal, thousands=thousands)]
+    assert ages[:4] == [854, 1721, -1234567.5, 1721.5]
+    assert [type(age) for age in ages[4:]] == [str] * 4

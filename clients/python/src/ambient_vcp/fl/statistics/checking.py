@@ -17,7 +17,7 @@ import numpy
 
 from ..advice import some_of
 from ..tensors import Array
-from .csv_files import CsvFile, Format, csv_file, lines_of, names_in, normalised
+from .csv_files import CsvFile, Format, csv_file, lines_of, names_in, normalised, without_thousands
 from .tables import MANY_MISSING, Table, cells_of, describe_absence, values_of
 from .tally import LARGEST_VALUE, Bins, are_categories
 
@@ -25,6 +25,7 @@ SEPARATORS = ",;\t|"
 TITLE_LINES = 20  # The header is looked for in this many lines.
 FRACTION = re.compile(r"[-+]?\d*([.,])\d+(?:[eE][-+]?\d+)?")
 THOUSANDS = re.compile(r"[-+]?[1-9]\d{0,2}[.,]\d{3}")  # This could be a fraction or an integer.
+DOTTED_NUMBER = re.compile(r"[-+\u2212]?\d*(?:\.\d+)+(?:,\d*|[eE][-+]?\d+)?")
 
 
 def check_table(table: Table, columns: Mapping[str, Bins], format: Format) -> Iterator[str]:
@@ -42,7 +43,7 @@ def check_table(table: Table, columns: Mapping[str, Bins], format: Format) -> It
 def _check_file(file: CsvFile, columns: Mapping[str, Bins]) -> Iterator[str]:
     given, encoding = file.format, _likely_encoding(file)
     titles, separator = _likely_header(file, encoding, columns)
-    if (likely := Format(separator, given.decimal, encoding)) != given:
+    if (likely := replace(given, separator=separator, encoding=encoding)) != given:
         file = CsvFile(file.path, likely)
     file.format = likely = replace(likely, decimal=_likely_decimal(file, columns))
     if changes := sorted(vars(likely).items() - vars(given).items()):
@@ -57,10 +58,30 @@ def _check_file(file: CsvFile, columns: Mapping[str, Bins]) -> Iterator[str]:
     yield from file.faults(columns)
     if empty := file.empty_rows_at_end():
         yield f"{file.path} ends with rows of bare separators, which add {empty} to its records"
+    yield from _check_dots(file, columns)
     table = file.table(columns)
     for name, bins in columns.items():
         texts = file.texts(normalised(name)) if normalised(name) in file.header else None
         yield from _check_column(table, name, bins, texts)
+
+
+def _check_dots(file: CsvFile, columns: Mapping[str, Bins]) -> Iterator[str]:
+    """Spreadsheets write semicolons where the decimal mark is a comma, and 1.721 is then 1721."""
+    if file.format.separator != ";" or file.format.thousands is not None:
+        return
+    grouping, doubtful = Format(decimal=",", thousands="."), []
+    for name, bins in columns.items():
+        if are_categories(bins) or normalised(name) not in file.header:
+            continue
+        texts = file.texts(normalised(name))
+        dotted = [text for text in texts if text and DOTTED_NUMBER.fullmatch(text)]
+        if dotted and all(without_thousands(text, grouping) != text for text in dotted):
+            doubtful.append(f"{name!r} ({dotted[0]:.40})")
+    if doubtful:
+        yield (
+            f"the dots in {', '.join(doubtful)} could all separate thousands. If they do, pass "
+            "decimal=',', thousands='.'; if they are decimal points, pass thousands=''"
+        )
 
 
 def _starts_with_open_quote(file: CsvFile) -> bool:
@@ -112,7 +133,8 @@ def _likely_decimal(file: CsvFile, columns: Mapping[str, Bins]) -> str:
         for text in file.texts(name)
         if text and (found := FRACTION.fullmatch(text)) and not THOUSANDS.fullmatch(text)
     ]
-    return max(file.format.decimal + ".,", key=marks.count)
+    choices = (file.format.decimal + ".,").replace(file.format.thousands or "", "")
+    return max(choices, key=marks.count)
 
 
 def _check_column(

@@ -36,6 +36,8 @@ OTHER_SIGNATURES = (b"\x1f\x8b", b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"$FL2@", b
 MISSING = {"", ".", "na", "n/a", "#n/a", "#null!", "<na>", "nan", "none", "null", "\\n"}
 TRUTH_VALUES = (("False", "FALSE", "false", "0", "0.0"), ("True", "TRUE", "true", "1", "1.0"))
 SWAPPED_MARKS = str.maketrans(",.", ".,")
+# Spreadsheets write the space and the apostrophe between thousands in several ways.
+THOUSANDS_MARKS = {".": ".", ",": ",", " ": " \u00a0\u202f", "'": "'\u2019"}
 
 
 @dataclass(frozen=True)
@@ -43,12 +45,20 @@ class Format:
     separator: str = ","
     decimal: str = "."
     encoding: str = "utf-8"
+    thousands: str | None = None  # The empty text states that there is no such mark.
 
     def __post_init__(self) -> None:
         if len(self.separator) != 1 or self.separator in '"\r\n':
             raise ValueError(f"separator must be one character such as ';', not {self.separator!r}")
         if self.decimal not in (".", ","):
             raise ValueError(f"decimal must be '.' or ',', not {self.decimal!r}")
+        if self.thousands not in (None, "", *THOUSANDS_MARKS):
+            raise ValueError(
+                f"thousands must be one of {['', *THOUSANDS_MARKS]}, not {self.thousands!r}"
+            )
+        if self.thousands == self.decimal:
+            other = self.decimal.translate(SWAPPED_MARKS)
+            raise ValueError(f"thousands={self.thousands!r} needs decimal={other!r}")
         try:
             "\n".encode(self.encoding)
         except LookupError:
@@ -156,11 +166,21 @@ class CsvFile:
     def _value_of(self, text: str | None) -> float | str | None:
         if text is None or text.lower() in MISSING:
             return None
+        text = without_thousands(text, self.format)
         swapped = text.translate(SWAPPED_MARKS) if self.format.decimal == "," else text
         if (number := number_in(swapped.replace("\N{MINUS SIGN}", "-"))) is not None:
             return number
         # Beside decimal commas, 1.234 may mean a thousand, so it must not pass for a number later.
         return text if number_in(text) is None else swapped
+
+
+def without_thousands(text: str, format: Format) -> str:
+    """Removes the marks from a number, but only if all of them separate groups of three digits."""
+    if not format.thousands:
+        return text
+    mark = f"[{THOUSANDS_MARKS[format.thousands]}]"
+    grouped = rf"[-+\u2212]?[1-9]\d{{0,2}}(?:{mark}\d{{3}})+(?:[{format.decimal}]\d*)?"
+    return re.sub(mark, "", text) if re.fullmatch(grouped, text) else text
 
 
 def _has_other_format(path: Path) -> bool:
@@ -179,7 +199,7 @@ def csv_file(table: object, format: Format) -> CsvFile | None:
     if not hasattr(table, "keys"):
         raise TypeError("the table must be a CSV file's path, a DataFrame or a dict of columns")
     if format != Format():
-        raise TypeError("separator, decimal and encoding apply only to a CSV file's path")
+        raise TypeError("separator, decimal, thousands and encoding apply only to a CSV file's path")
     return None
 
 

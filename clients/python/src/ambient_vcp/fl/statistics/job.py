@@ -111,6 +111,7 @@ class Statistics(Job):
         charter: str | None = None,
         separator: str = ",",
         decimal: str = ".",
+        thousands: str | None = None,
         encoding: str = "utf-8",
     ) -> None:
         """Sends what `policy` allows of a table, and returns when the job has ended. A site with a
@@ -118,12 +119,13 @@ class Statistics(Job):
         beforehand. `client`, `site` and `charter` are those of `join`.
 
         `table` is a pandas DataFrame, a dict of columns, or the path of a CSV file with this
-        `separator`, `decimal` mark and `encoding`. Each line below the header is one record. A bad
-        line counts as missing with noise, and raises ValueError without it.
+        `separator`, `decimal` mark, `thousands` mark and `encoding`. Each line below the header is
+        one record. A bad line counts as missing with noise, and raises ValueError without it.
         """
         if not isinstance(policy, Policy):
             raise TypeError(f"policy must be an fl.Policy, not {type(policy).__name__}")
-        respondent = Respondent(table, Format(separator, decimal, encoding), policy, ledger)
+        format = Format(separator, decimal, encoding, thousands)
+        respondent = Respondent(table, format, policy, ledger)
         self._join(respondent.learner_for, client, site, charter)
         if not respondent.is_settled:
             warn(
@@ -134,8 +136,8 @@ class Statistics(Job):
     def result(self) -> dict[str, Summary]:
         """Waits for the sites, and returns each column's statistics. Warns of the columns that are
         left out because some site could not answer, of withheld records, of values that match no
-        category, and with noise of many missing values, clipped values and swamped figures. Raises
-        MeshError if the job pauses or stops."""
+        category or lie outside the bins, of many missing values, and of figures that noise swamps.
+        Raises MeshError if the job pauses or stops."""
         totals = self._totals()
         summaries = {name: totals.summary(name, totals.question.groups) for name in totals.sums}
         _warn_of_flaws({repr(name): summary for name, summary in summaries.items()})
@@ -246,29 +248,37 @@ class _Totals:
 
 
 def _warn_of_lost_values(summaries: dict[str, Summary]) -> None:
-    """Sites that add noise cannot report faults of their tables, so these show only in totals."""
-    missing, clipped = [], []
+    """Points out the faults of tables that show only in the totals."""
+    has_noise = any(each.cell_error for each in summaries.values())
+    about = "about " if has_noise else ""
+    missing, outside = [], []
     for title, each in summaries.items():
         records, margin = each.count + each.missing, MARGIN * each.cell_error
         share = min(MANY_MISSING, 0.5 / each.sites)  # One faulty site among many must show too.
         if each.missing > max(margin, share * records):
-            missing.append(f"{title} (about {each.missing} of {records})")
+            missing.append(f"{title} ({about}{each.missing} of {records})")
         if not are_categories(each.bins) and max(each.below, each.above) > margin:
-            clipped.append(f"{title} (about {each.below + each.above} of {each.count})")
+            outside.append(f"{title} ({about}{each.below + each.above} of {each.count})")
     if missing:
-        warn(
-            f"many values are missing in {some_of(missing)}; a site may have another name for the "
-            "column or another file format, which Policy.check shows there at no cost"
+        advice = (
+            "a site may have another name for the column or another file format, which "
+            "Policy.check shows there at no cost"
+            if has_noise
+            else "the figures describe only the other records, which may lack a whole site"
         )
-    if clipped:
-        warn(
-            f"values of {some_of(clipped)} lie outside the bins, and count as the outer edges in "
-            "the mean and the variance"
+        warn(f"many values are missing in {some_of(missing)}; {advice}")
+    if outside:
+        effect = (
+            "as the outer edges in the mean and the variance"
+            if has_noise
+            else "in full in the mean and the variance; if they are codes such as 999 for "
+            "unknown, the sites must make them missing"
         )
+        warn(f"values of {some_of(outside)} lie outside the bins, and count {effect}")
 
 
 def _warn_of_flaws(summaries: dict[str, Summary]) -> None:
-    _warn_of_lost_values({title: each for title, each in summaries.items() if each.cell_error})
+    _warn_of_lost_values(summaries)
     swamped = []
     for title, each in summaries.items():
         if each.withheld:

@@ -68,14 +68,21 @@ class Policy:
         self.min_cell = int(min_cell)
 
     def check(
-        self, table: Table, *, separator: str = ",", decimal: str = ".", encoding: str = "utf-8"
+        self,
+        table: Table,
+        *,
+        separator: str = ",",
+        decimal: str = ".",
+        thousands: str | None = None,
+        encoding: str = "utf-8",
     ) -> list[str]:
         """Returns a sentence for each problem that a noisy answer from this table would have, and
         suggests a CSV file's format. The arguments are those of `Statistics.answer`.
 
         This sends and spends nothing. The sentences quote records, so keep them at the site.
         """
-        return list(check_table(table, self.columns, Format(separator, decimal, encoding)))
+        format = Format(separator, decimal, encoding, thousands)
+        return list(check_table(table, self.columns, format))
 
     def tally(
         self, table: Table, name: str, bins: Bins, noise: Noise | None = None
