@@ -191,6 +191,31 @@ def test_all_classes_are_divided_by_one_size_if_companions_outgrow_the_batch(
     assert f"counts as {size}." in str(told.pop(MeshWarning).message)
 
 
+def counting(classes: int) -> Function:
+    """Returns a divided loss that works alone only for the first and the last class."""
+    metric = with_metric(lambda s, y: torch.zeros(classes).add_(y.bincount()))
+    return loss_from(lambda s, y: metric(s, y) * CLIP / 10 / len(y))
+
+
+@pytest.mark.parametrize("at_once", [2, 3, 4])
+@pytest.mark.parametrize("classes", [3, 5, 20])
+def test_counted_classes_get_one_weight_in_small_batches(
+    step: Function, classes: int, at_once: int
+) -> None:
+    net, records = nn.Linear(4, classes), labelled(classes, classes)
+    plain = loss_from(lambda s, y: entropy(s, y) * CLIP / 10 / 4)
+    with pytest.warns(MeshWarning, match="the loss") as told:
+        whole = step(net, counting(classes), records, at_once=at_once)
+    assert "counts as 4." in str(told.pop(MeshWarning).message)
+    assert whole == by_pytorch(net, plain, records)
+
+
+@pytest.mark.parametrize("classes", [5, 20])
+def test_counted_classes_are_warned_of_without_batches(step: Function, classes: int) -> None:
+    with pytest.raises(MeshWarning, match="trained wrongly"):
+        step(nn.Linear(4, classes), counting(classes), labelled(classes), at_once=1)
+
+
 def test_companions_do_not_excuse_weights_from_the_batch(step: Function) -> None:
     loss = loss_from(lambda s, y: focal(s, F.one_hot(y) / F.one_hot(y).sum(0).clamp(min=1)))
     with pytest.raises(ValueError, match="depends on other records"):

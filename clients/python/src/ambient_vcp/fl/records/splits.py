@@ -44,9 +44,10 @@ def split(
 ) -> tuple[Positions, ...]:
     """Returns a list of the records' positions for each of the `shares`, which add up to 1.
 
-    `ids` has the patient's id for each record, and must not be row numbers. A hash of the id and
-    the `salt` chooses the part, so the parts have their shares only roughly. The lists can index
-    arrays, tensors and `DataFrame.iloc`, or make a `torch.utils.data.Subset`.
+    `ids` has the patient's id for each record. Row numbers and whole rows void the privacy
+    guarantee. A hash of the id and the `salt` chooses the part, so the parts have their shares only
+    roughly. The lists can index arrays, tensors and `DataFrame.iloc`, or make a
+    `torch.utils.data.Subset`.
     """
     if not (
         isinstance(shares, Iterable)
@@ -63,8 +64,10 @@ def split(
     keys = list(map(_key_of, values))
     if any(map(_has_columns, values)):
         warn(
-            "the ids have several columns, so a patient's records can land in different parts if "
-            "any column differs. Pass only the column of ids, and join a compound id into one text"
+            "the ids have several columns. Whole rows void the privacy guarantee: a row number or "
+            "a scaled value in them lets one patient move others between the parts, and a "
+            "patient's records can land in different parts. Pass only the column of ids, and join "
+            "a compound id into one text"
         )
     _warn_of_poor_ids(keys)
     limits = list(accumulate(shares))[:-1]
@@ -116,8 +119,8 @@ def _warn_of_poor_ids(keys: list[str]) -> None:
     # Rows may have been shuffled or filtered since they were numbered.
     if len(patients) > 1 and patients <= set(map(str, range(3 * len(patients)))):
         warn(
-            "the ids look like row numbers. The split is private only if every patient keeps "
-            "their id when another patient is removed"
+            "the ids look like row numbers, which void the privacy guarantee. The split is private "
+            "only if every patient keeps their id when another patient is removed"
         )
 
 

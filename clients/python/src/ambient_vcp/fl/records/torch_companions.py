@@ -66,9 +66,10 @@ class Label:
         ]
 
     def mixture(self, count: int) -> list[Any]:
-        """Returns records of the first `count` classes, or of only their ends if they are many."""
+        """Returns records of the first `count` classes, or of three if they are many. Both ends
+        may work alone where the others fail, since PyTorch broadcasts a single count."""
         if count > MOST_CLASSES:
-            return self.records([0, count - 1])
+            return self.records([0, 1, count - 1])
         return self.records(each % count for each in range(max(count, LEAST_RECORDS)))
 
 
@@ -143,9 +144,9 @@ class CompanionSearch:
 
     def failure_alone(self) -> Run | None:
         """Finds a record that fails or is not finite on its own, although it works in a batch."""
-        for label, count in product(self._labels(), self._counts[:2]):
-            if self._run(batch := label.mixture(count)).works:
-                runs = (self._run([record] * 2) for record in batch[:count])
+        for label in self._labels():
+            for records in self._fewest_classes(label):
+                runs = (self._run([record] * 2) for record in records)
                 failure = next((run for run in runs if not run.works and not run.is_empty), None)
                 if failure and not self._is_length(label):
                     return failure
@@ -186,6 +187,17 @@ class CompanionSearch:
 
     def _labels(self) -> Iterator[Label]:
         return (label for guesses in self._guesses for label in guesses if label.lowest == 0)
+
+    def _fewest_classes(self, label: Label) -> Iterator[list[Any]]:
+        """Yields a record of each class for the batches of two and three classes that work. If the
+        loss needs more, as when it counts them, the first batch that works is used."""
+        has_worked = False
+        for place, count in enumerate(self._counts):
+            if has_worked and place >= 2:
+                return
+            if self._run(batch := label.mixture(count)).works:
+                has_worked = True
+                yield batch[:count]
 
     def _all_classes(self, label: Label) -> list[Any]:
         """Returns records that widen a dimension from 1, if the loss accepts only one width. A loss

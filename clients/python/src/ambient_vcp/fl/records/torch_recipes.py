@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import Any
 
@@ -56,6 +56,7 @@ class Company:
 
     records: list[Any]  # made-up companions
     fills_batch: bool = False  # whether more copies bring the batch to its nominal size
+    unthinned: list[Any] = field(default_factory=list)  # the companions before some were dropped
 
 
 class Recipe:
@@ -195,7 +196,13 @@ class Recipe:
             return gradient * self._factor
 
     def _fallbacks_mend(self) -> bool:
-        return any(self._search.is_mended_by(each.records) for each in self._fallbacks[:1])
+        # A small batch may have room only for those classes that also work alone.
+        return any(
+            self._search.is_mended_by(group)
+            for each in self._fallbacks[:1]
+            for group in (each.records, each.unthinned)
+            if group
+        )
 
     @cached_property
     def _fallbacks(self) -> list[Company]:
@@ -212,4 +219,4 @@ class Recipe:
             return Company(group)
         # Needless companions would raise the size by which the loss is divided.
         room, kept = self._batch_size - 2, len(self._company.records)
-        return Company(self._search.thinned(group, room, kept), fills_batch=True)
+        return Company(self._search.thinned(group, room, kept), fills_batch=True, unthinned=group)
