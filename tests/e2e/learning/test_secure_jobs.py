@@ -3,6 +3,7 @@
 
 import base64
 import json
+import warnings
 
 import pytest
 
@@ -88,6 +89,23 @@ def test_clipped_values_are_reported_and_do_not_wrap(create):
     assert sites.job.round_info(1)["secure"]["clipped_values"] == 8
     assert sites.job.round_info(1)["clipped"]
     assert "1,coverage,,clipped_values,8" in sites.job.metrics_csv()
+
+
+def test_only_the_owner_is_warned_of_the_first_clipped_round(create, fl, server, vcp, tmp_path):
+    sites = create({"w": [0.0]}, rounds=4, secure={"range": 2})
+    sites.run(train=lambda name, weights: ({"w": [1e9 * (weights.round in (2, 3))]}, 40))
+    [warning] = sites.job.info()["warnings"]
+    assert "secure.range, first in round 2," in warning
+    with pytest.warns(MeshWarning, match="first in round 2,"):
+        sites.job.model()
+    saved = vcp("fl", "model", sites.job.id, "-o", str(tmp_path / "model"))
+    assert saved.returncode == 0 and warning in saved.stderr.decode()
+    with warnings.catch_warnings(action="error", category=MeshWarning):
+        sites.job.model(2)
+        with Mesh(server.url, sites.job.token("a")) as mesh:
+            seen = fl.Job(mesh, sites.job.id)
+            seen.model()
+            assert seen.info()["warnings"] == []
 
 
 @pytest.mark.parametrize("step", STEPS[1:])

@@ -75,6 +75,10 @@ Result<Exit> save_model(Session& session, const FlArguments& arguments) {
   std::string target = arguments.path() + "/model";
   if (arguments.round > 0) target += "?round=" + std::to_string(arguments.round);
   if (arguments.best) target += "?best=true";
+  // The download reports any error, and the warnings say whether the model can be trusted.
+  if (const auto job = fetch<JobInfo>(session, arguments.path())) {
+    for (const std::string& warning : job->warnings) print_warning(warning);
+  }
   return save(session, std::move(target), arguments.file);
 }
 

@@ -8,6 +8,7 @@
 
 #include "rest/openapi/member_schemas.hpp"
 #include "state/training/metrics.hpp"
+#include "training/secure/clipping.hpp"
 
 namespace vcp::rest {
 
@@ -80,9 +81,11 @@ bool is_choice_stuck(const FlJob& job, const server::FlModel& best) {
          });
 }
 
-std::vector<std::string> warnings_of(const FlJobView& view, const std::optional<BestModel>& best) {
+std::vector<std::string> warnings_of(const FlJobView& view, const std::optional<BestModel>& best,
+                                     bool for_client) {
   const FlJob& job = *view.job;
   std::vector<std::string> warnings = job.warnings;
+  if (for_client) std::erase_if(warnings, server::is_clipping_warning);
   std::string names;
   for (const std::string& client : view.lost_evaluators) {
     names += (names.empty() ? ": " : ", ") + client;
@@ -100,6 +103,7 @@ struct FlJobResponse {
   const FlJobView& view;
   std::optional<fl::Privacy> privacy = {};
   std::optional<BestModel> best = {};
+  bool for_client = false;
 };
 
 template <class Visitor>
@@ -116,10 +120,10 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(job.reason, {.name = "reason",
                      .help = "Why the job is paused, or was completed before its last round.",
                      .empty = Empty::null});
-  visit(warnings_of(r.view, r.best),
+  visit(warnings_of(r.view, r.best, r.for_client),
         {.name = "warnings",
          .help = "What the job's owner may not have intended, such as tensors that "
-                 "never train."});
+                 "never train. Clients are not told of clipped values."});
   visit(job.round, {.name = "round",
                     .help = "The round that trains from the newest model. 0 before the first "
                             "model; at the end, one more than the last round."});
@@ -363,7 +367,7 @@ void describe(Visitor& visit, const FlInstructionsResponse& r) {
 }  // namespace
 
 std::string render_fl_job(const FlJobView& view, bool for_client) {
-  FlJobResponse response{.view = view};
+  FlJobResponse response{.view = view, .for_client = for_client};
   if (const FlJob& job = *view.job; job.choice && !for_client) {
     response.best = BestModel{.choice = *job.choice,
                               .rounds_done = job.rounds_done(),

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "charter.hpp"
+#include "clipping.hpp"
 #include "engine/transaction.hpp"
 #include "training/editor.hpp"
 #include "vcp/base/logging.hpp"
@@ -138,6 +139,9 @@ void FlJobEditor::close_attempt(const fl::SecureTotals& totals, FlRound& round) 
   if (round.clipped_values() > 0) {
     spdlog::warn("FL job {}: in round {}, clients clipped {} values to the secure range",
                  job_.id.to_string(), job_.round, round.clipped_values());
+    if (std::ranges::none_of(job_.warnings, is_clipping_warning)) {
+      job_.warnings.push_back(clipping_warning(job_.round));
+    }
   }
   begin_attempt();
 }

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
@@ -27,6 +28,7 @@ Model = Mapping[str, Array] | str | os.PathLike[str]
 # Takes the terms, and a function that finds the client's name. A secure site trusts only those in
 # its charter.
 LearnerFor = Callable[[Terms, Callable[[], str]], Learner]
+CLIPPING_WARNING = re.compile(r"clients clipped values to secure\.range, first in round (\d+)")
 
 
 class Job:
@@ -107,11 +109,12 @@ class Job:
         return Charter.fetch(self._mesh.request, self.id)
 
     def model(self, round: int | None = None) -> Weights:
-        """Returns the newest model, or the one that a round starts from."""
+        """Returns the newest model, or the one that a round starts from. Warns the owner of a
+        secure job if clipped values went into it."""
         terms = self.info()
         query = {**({} if round is None else {"round": round}), **declaration_for(terms)}
         answer = self._mesh.request("GET", f"{self._path}/model", params=query)
-        return read_weights(answer.content, int(answer.headers["X-FL-Round"]), terms)
+        return self._weights_in(answer, terms)
 
     def best_model(self) -> Weights:
         """Returns the model that the job's `keep_best` has chosen; see `info()["best"]`. Clients
@@ -126,7 +129,7 @@ class Job:
                 "with its choice, because some clients reported no finite "
                 f"{terms['keep_best']['metric']!r} for them; see job.metrics_csv(clients=True)"
             )
-        return read_weights(answer.content, int(answer.headers["X-FL-Round"]), terms)
+        return self._weights_in(answer, terms)
 
     def info(self) -> dict[str, Any]:
         """Returns the job's current state in the API's format."""
@@ -167,6 +170,15 @@ class Job:
     def extend(self, *, rounds: int) -> None:
         """Raises the total number of rounds. If the job had completed, clients must join again."""
         self._mesh.request("POST", f"{self._path}/extend", json={"rounds": rounds})
+
+    def _weights_in(self, answer: Any, terms: Terms) -> Weights:
+        round = int(answer.headers["X-FL-Round"])
+        if terms.get("secure") and round > terms["round"]:  # A round has closed meanwhile.
+            terms = self.info()
+        for warning in terms.get("warnings", []):
+            if (found := CLIPPING_WARNING.match(warning)) and round > int(found[1]):
+                warn(warning)
+        return read_weights(answer.content, round, terms)
 
     def _join(
         self, learner_for: LearnerFor, client: str | None, site: Site | None, charter: str | None
