@@ -171,7 +171,10 @@ function verify({ circuit_id, format }) {
     ],
     verb: "Verify",
     async act() {
-      /** @type {{valid: boolean, reason?: string, unsafe_development_key?: boolean}} */
+      /**
+       * @type {{valid: boolean, reason?: string, signals_from_prover?: boolean,
+       *   unsafe_development_key?: boolean}}
+       */
       const verdict = await post("proofs/verify", {
         circuit_id,
         proof: await contentOf(proof, hasJsonFiles(format)),
@@ -183,7 +186,10 @@ function verify({ circuit_id, format }) {
         { class: !valid && "bad" },
         valid ? "✓ The coordinator finds the proof valid." : `✗ The proof is invalid: ${reason}`,
       );
-      return make("div", {}, finding, developmentWarning(verdict));
+      const note =
+        verdict.signals_from_prover &&
+        make("p", { class: "warning" }, "The prover chose the inputs. Give the ones you expect.");
+      return make("div", {}, finding, note, developmentWarning(verdict));
     },
   });
 }

@@ -46,9 +46,18 @@ struct ProofFiles {
 [[nodiscard]] Result<Outcome> verify_files(const ProofFiles& files,
                                            std::shared_ptr<const ReceiptVerifiers> verifiers);
 
+/// Returns true if `object`, which has a member `proof`, leaves the choice of the public signals to
+/// that proof. Only those of ZoKrates contain any.
+[[nodiscard]] bool has_signals_from_prover(const Circuit& circuit, const json::Value& object);
+
+/// The outcome for a proof that may have been given without expected signals.
+struct FileOutcome : Outcome {
+  bool signals_from_prover = false;  ///< set only if the proof is valid
+};
+
 /// Verifies many proofs under one key, from a JSON file with the array `proofs` of POST
 /// /proofs/verify/batch, or an object that contains it. Unreadable proofs are invalid.
-[[nodiscard]] Result<std::vector<Outcome>> verify_batch_file(
+[[nodiscard]] Result<std::vector<FileOutcome>> verify_batch_file(
     std::string_view key, std::string_view batch, std::shared_ptr<const ReceiptVerifiers> verifiers,
     Random& random);
 

@@ -89,7 +89,9 @@ def test_every_part_of_a_proof_and_every_signal_counts(client: Any) -> None:
     wrong += [claim(proof, [*SIGNALS[:i], "7", *SIGNALS[i + 1 :]]) for i in range(len(SIGNALS))]
     right = [claim(proof), claim(raw), claim(raw[:256] + raw[260:])]
     found = reasons(client, zk.register(client, key_body()), right + wrong)
-    assert found == [""] * 3 + ["the proof does not hold for these public signals"] * 11
+    assert found == [""] * 3 + found[3:4] * 11
+    assert found[3].startswith("the proof does not hold for these public signals; the cause may")
+    assert "hash for commitments" in found[3]
 
 
 @pytest.mark.parametrize("count", [0, 2, 4])
@@ -184,3 +186,26 @@ def test_vcp_reads_encoded_files(run: Vcp, tmp_path: Path, encode: Any) -> None:
 def test_vcp_refuses_a_witness_with_secrets(run: Vcp, line: str) -> None:
     ran = run(f"{line} full_witness")
     assert ran.returncode != 0 and b"is a gnark witness with secret values" in ran.stderr, ran
+
+
+def test_every_refusal_of_json_names_it(client: Any, run: Vcp, tmp_path: Path) -> None:
+    point = {"X": "1", "Y": "2"}
+    key, proof = {"G1": {"Alpha": point}, "G2": {}}, {"Ar": point, "Krs": point, "Bs": {}}
+    witness, sound = {"Y": 35}, b64(FILES["proof"])
+    encoded = [b64(json.dumps(each).encode()) for each in (key, proof, witness)]
+    said = [problem(client.post("circuits", json=body), 422)["detail"]
+            for body in (key, *({"format": "gnark", "key": each} for each in (key, encoded[0])))]
+    circuit = zk.register(client, key_body())
+    claims = [{"proof": each, "public_signals": SIGNALS} for each in (proof, encoded[1])]
+    claims += [{"proof": sound, "public_witness": each} for each in (witness, encoded[2])]
+    claims += [{"proof": sound, "public_signals": witness}]
+    batch = ok(client.post("proofs/verify/batch", json={"circuit_id": circuit, "proofs": claims}))
+    said += [each["reason"] for each in batch["results"]]
+    files = {"k.json": key, "p.json": proof, "w.json": witness, "s.json": SIGNALS, "b.json": [proof]}
+    for name, content in files.items():
+        (tmp_path / name).write_text(json.dumps(content))
+    for line in "k.json proof s.json", "key p.json s.json", "key proof w.json", "key --batch b.json":
+        done = run(f"proofs verify {line}")
+        assert done.returncode == 2
+        said.append((done.stdout + done.stderr).decode())
+    assert [each for each in said if "gnark's JSON" not in each or "WriteTo" not in each] == []

@@ -394,6 +394,7 @@ def test_a_proof_of_zokrates_needs_no_file_of_signals(page, tmp_path):
     page.fill("Proof", tmp_path / "proof")
     page.click("Verify")
     page.sees("✓", "dialog")
+    page.sees("The prover chose the inputs", "dialog")
 
 
 def test_a_submitter_makes_a_token_of_its_own_owner(page, server, client):

@@ -51,6 +51,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(bytes);
   check_binary(Format::gnark, bytes);
   check_binary(Format::arkworks, bytes);
+  // A fuzzer would hardly find these names of gnark's JSON by itself.
+  const std::string gnark_json = R"({"G1":0,"G2":)" + std::string(bytes) + "}";
+  check(R"({"format":"gnark","key":)" + gnark_json + "}");
+  check_binary(Format::gnark, gnark_json);
   const auto restored = restore_circuit(bytes, verifiers());
   if (restored && restored->canonical() != bytes) std::abort();
   static_cast<void>(restore_circuit("vcp-circuit-2" + std::string(bytes), verifiers()));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads any bytes as a proof of every format. Nothing that is not a proof of these circuits, which
 // the fuzzer does not know, may be valid; whatever is not must have a reason.
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -60,6 +61,21 @@ std::string well_formed_proof() {
   return words;
 }
 
+/// Returns a false proof of early ZoKrates, with c1 before c0 in B, and `changes` mixed into B.
+std::string early_zokrates_proof(std::string_view changes) {
+  std::string words = well_formed_proof();
+  for (std::size_t i = 0; i < std::min(changes.size(), 4 * sizeof(Fp)); ++i) {
+    char& byte = words[2 * sizeof(Fp) + i];
+    byte = static_cast<char>(byte ^ changes[i]);
+  }
+  const auto word = [&](std::size_t i) {
+    return "\"0x" + to_hex(std::string_view(words).substr(i * sizeof(Fp), sizeof(Fp))) + '"';
+  };
+  const auto pair = [&](std::size_t i) { return '[' + word(i) + ',' + word(i + 1) + ']'; };
+  return R"({"proof":{"a":)" + pair(0) + R"(,"b":[)" + pair(2) + ',' + pair(4) + R"(],"c":)" +
+         pair(6) + R"(},"inputs":[)" + word(0) + "]}";
+}
+
 void check(const Circuit& circuit, std::string_view body) {
   json::Document document;
   const auto json = document.parse(body);
@@ -89,5 +105,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                     base64 + R"("})");
   check(all[3], R"({"proof":")" + base64 + R"(","journal":""})");
   check(all[4], R"({"proof":")" + base64 + R"(","public_values":""})");
+  check(all[5], R"({"proof":)" + early_zokrates_proof(bytes) + "}");
+  // A fuzzer would hardly find these names of gnark's JSON by itself.
+  const std::string gnark_json = R"({"Ar":0,"Krs":)" + std::string(bytes) + "}";
+  check(all[1], R"({"proof":)" + gnark_json + "}");
+  check(all[1], R"({"proof":")" + to_base64(gnark_json) + R"(","public_witness":{}})");
   return 0;
 }

@@ -34,11 +34,12 @@ struct ProofArguments : CommonArguments {
 };
 
 /// Adds a verdict to an object, and returns the object's text.
-std::string verdict_json(Json object, const zk::Outcome& outcome) {
+std::string verdict_json(Json object, const zk::FileOutcome& outcome) {
   object["valid"] = outcome.valid;
   if (!outcome.valid) object["reason"] = outcome.reason;
   if (outcome.is_unreadable) object["unreadable"] = true;
   if (outcome.development_key) object["unsafe_development_key"] = true;
+  if (outcome.signals_from_prover) object["signals_from_prover"] = true;
   return to_text(object);
 }
 
@@ -49,14 +50,14 @@ Exit report_verdict(std::string_view text, bool valid) {
   return valid ? Exit::success : Exit::failure;
 }
 
-Exit print_outcome(const zk::Outcome& outcome, bool as_json) {
+Exit print_outcome(const zk::FileOutcome& outcome, bool as_json) {
   std::string line = outcome.valid ? "valid" : "invalid: " + outcome.reason;
   if (outcome.development_key) warn_of_development_key();
   if (as_json) line = verdict_json({}, outcome);
   return report_verdict(line + "\n", outcome.valid);
 }
 
-Exit print_outcomes(const std::vector<zk::Outcome>& outcomes, bool as_json) {
+Exit print_outcomes(const std::vector<zk::FileOutcome>& outcomes, bool as_json) {
   bool all = true;
   std::string text;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
@@ -81,6 +82,11 @@ Result<Exit> verify_many(const ProofArguments& arguments, std::string_view key,
   VCP_TRY_ASSIGN(const auto proofs, read_file(arguments.batch, kMaxFileBytes));
   SystemRandom random;
   VCP_TRY_ASSIGN(const auto outcomes, zk::verify_batch_file(key, proofs, verifiers, random));
+  if (const auto count = std::ranges::count_if(outcomes, &zk::FileOutcome::signals_from_prover)) {
+    std::cerr << "vcp: note: the prover chose the inputs of " << count << " of " << outcomes.size()
+              << " proofs. Give each its public_signals to check that they are the ones that you "
+                 "expect\n";
+  }
   return print_outcomes(outcomes, arguments.json);
 }
 
@@ -113,7 +119,7 @@ Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
                    "the manifest. See \"Check someone else's key\" in circuits.md\n";
     }
   }
-  return print_outcome(*outcome, arguments.json);
+  return print_outcome({*outcome}, arguments.json);
 }
 
 /// Verifies a proof that contains its public signals.
@@ -126,7 +132,7 @@ Result<Exit> verify_alone(const ProofArguments& arguments, std::string_view key,
     std::cerr << "vcp: note: the proof holds for the inputs in its own file. Give PUBLIC to check "
                  "that they are the ones that you expect\n";
   }
-  return print_outcome(outcome, arguments.json);
+  return print_outcome({outcome, outcome.valid}, arguments.json);
 }
 
 Result<Exit> verify_proof(const ProofArguments& arguments) {

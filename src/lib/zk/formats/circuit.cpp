@@ -228,8 +228,9 @@ std::size_t Circuit::public_signals() const {
 
 Result<Circuit> read_circuit(const Value& body, std::shared_ptr<const ReceiptVerifiers> verifiers) {
   Findings findings;
-  if (body.find("G1") && body.find("G2")) {
-    return fail_field("", "gnark's JSON is not supported: write the key with WriteTo");
+  if (is_gnark_json_key(body)) return fail_field("", kGnarkJsonKey);
+  if (const auto key = body.find("key"); key && is_gnark_json_key(*key)) {
+    return fail_field("/key", kGnarkJsonKey);
   }
   if (!body.find("format")) {
     return read_json_key(is_zokrates_key(body) ? Format::zokrates : Format::snarkjs, body, "",

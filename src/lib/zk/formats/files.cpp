@@ -167,7 +167,7 @@ Result<Presentation> present_groth16(const Circuit& circuit, const ProofFiles& f
 
 Result<Presentation> present_from_batch(const Circuit& circuit, const json::Value& item) {
   VCP_TRY_ASSIGN(auto presentation, read_presentation(circuit, item));
-  if (circuit.format() != Format::zokrates || item.find("public_signals")) return presentation;
+  if (!has_signals_from_prover(circuit, item)) return presentation;
   // Signals under a misspelt name must not go unchecked.
   Findings findings;
   Members members(item, "", findings);
@@ -245,8 +245,12 @@ Result<Outcome> verify_files(const ProofFiles& files, Verifiers verifiers) {
   return outcome;
 }
 
-Result<std::vector<Outcome>> verify_batch_file(std::string_view key, std::string_view batch,
-                                               Verifiers verifiers, Random& random) {
+bool has_signals_from_prover(const Circuit& circuit, const json::Value& object) {
+  return circuit.format() == Format::zokrates && !object.find("public_signals");
+}
+
+Result<std::vector<FileOutcome>> verify_batch_file(std::string_view key, std::string_view batch,
+                                                   Verifiers verifiers, Random& random) {
   VCP_TRY_ASSIGN(const auto file, read_key_file(key, verifiers));
   json::Document document;
   std::string converted;
@@ -261,8 +265,14 @@ Result<std::vector<Outcome>> verify_batch_file(std::string_view key, std::string
     auto one = present_from_batch(file.circuit, item.value);
     presentations.push_back(one ? std::move(*one) : Presentation::unreadable(one.error()));
   }
-  std::vector<Outcome> outcomes = verify_batch(presentations, random);
-  for (Outcome& outcome : outcomes) outcome.development_key = file.circuit.has_development_key();
+  const std::vector<Outcome> verdicts = verify_batch(presentations, random);
+  std::vector<FileOutcome> outcomes;
+  for (const json::Item& item : *proofs) {
+    Outcome outcome = verdicts[outcomes.size()];
+    outcome.development_key = file.circuit.has_development_key();
+    const bool is_unchecked = outcome.valid && has_signals_from_prover(file.circuit, item.value);
+    outcomes.push_back({std::move(outcome), is_unchecked});
+  }
   return outcomes;
 }
 

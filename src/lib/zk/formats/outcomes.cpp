@@ -38,11 +38,22 @@ std::string name_other_hash(const Presentation& presentation) {
   return {};
 }
 
-/// Adds advice to the outcome of an invalid proof if it holds with another hash, and to that of an
-/// invalid receipt if it holds under the other decoding.
+/// A hash that is not supported cannot be told from a false proof, so the reason names both.
+std::string suspect_hash(const Presentation& presentation) {
+  return "; the cause may also be the key's hash for commitments, " +
+         json::quote(to_string(presentation.committed->circuit.state().hash)) +
+         ", if the prover used one that is not supported, such as that for recursion";
+}
+
+/// Adds advice on the hash to the outcome of an invalid proof with commitments, and advice to that
+/// of an invalid receipt if it holds under the other decoding.
 Outcome explain(const Presentation& presentation, Outcome outcome) {
   if (!outcome.valid && presentation.committed) {
-    if (auto advice = name_other_hash(presentation); !advice.empty()) outcome.reason = advice;
+    if (auto advice = name_other_hash(presentation); !advice.empty()) {
+      outcome.reason = advice;
+    } else if (outcome.reason == to_string(Verdict::equation_fails)) {
+      outcome.reason += suspect_hash(presentation);
+    }
   }
   if (outcome.valid || !presentation.alternative) return outcome;
   const auto& [other, advice] = *presentation.alternative;

@@ -7,6 +7,7 @@
 #include "tools/gnark.hpp"
 #include "tools/snarkjs.hpp"
 #include "tools/zokrates.hpp"
+#include "unsupported.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/zk/circuit.hpp"
@@ -93,6 +94,10 @@ std::vector<Fr> read_public_witness(std::size_t count, Members& members, Finding
   const std::string pointer = members.pointer("public_witness");
   const auto bytes = members.bytes("public_witness");
   if (!bytes) return {};
+  if (bytes->starts_with('{')) {
+    findings.shape(pointer, kGnarkJsonWitness);
+    return {};
+  }
   const auto witness = view_gnark_witness(*bytes);
   if (!witness || witness->secret_values > 0) {
     findings.shape(pointer,
@@ -112,14 +117,19 @@ std::vector<Fr> read_public_witness(std::size_t count, Members& members, Finding
 }
 
 std::vector<Fr> read_statement(const Circuit& circuit, Members& members, Findings& findings) {
+  const bool is_gnark = circuit.format() == Format::gnark;
   // A batch file may have both, because releases up to 0.5.0 ignore its witness.
-  if (circuit.format() == Format::gnark && members.optional("public_witness") &&
-      !members.optional("public_signals")) {
-    return read_public_witness(circuit.public_signals(), members, findings);
-  }
-  const auto signals = members.required("public_signals");
+  const bool is_witness =
+      is_gnark && members.optional("public_witness") && !members.optional("public_signals");
+  const std::string_view name = is_witness ? "public_witness" : "public_signals";
+  const auto signals = members.required(name);
   if (!signals) return {};
-  const std::string pointer = members.pointer("public_signals");
+  const std::string pointer = members.pointer(name);
+  if (is_gnark && signals->is(json::Kind::object)) {
+    findings.shape(pointer, kGnarkJsonWitness);
+    return {};
+  }
+  if (is_witness) return read_public_witness(circuit.public_signals(), members, findings);
   if (circuit.format() == Format::zokrates && signals->source().contains("\"0x")) {
     return read_zokrates_inputs(*signals, pointer, findings);
   }
@@ -187,6 +197,9 @@ Result<Presentation> read_presentation(const Circuit& circuit, const Value& obje
                                        std::optional<std::string_view> output) {
   Findings findings;
   Members members(object, pointer, findings);
+  if (is_gnark_json_proof(object.find("proof").value_or(object))) {
+    findings.shape(members.pointer("proof"), kGnarkJsonProof);
+  }
   VCP_TRY(findings.shapes());
   const Circuit::State& state = circuit.state();
   if (const auto* zkvm = std::get_if<ZkvmProgram>(&state.proves)) {

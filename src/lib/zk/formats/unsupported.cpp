@@ -7,6 +7,7 @@
 
 #include "points.hpp"
 #include "tools/gnark.hpp"
+#include "vcp/base/text/text.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -91,9 +92,23 @@ bool begins_with_domain(std::string_view bytes) {
   return Fr(domain_size(bytes).value_or(0)) * scalar_at(bytes, 8) == Fr(1);
 }
 
+bool is_json_that(bool (*matches)(const json::Value&), std::string_view bytes) {
+  std::string converted;
+  json::Document document;
+  const auto json = document.parse(as_utf8(bytes, converted));
+  return json && matches(*json);
+}
+
 }  // namespace
 
+bool is_gnark_json_key(const json::Value& json) { return json.find("G1") && json.find("G2"); }
+
+bool is_gnark_json_proof(const json::Value& json) {
+  return json.find("Ar") && json.find("Krs") && !json.find("pi_a") && !json.find("proof");
+}
+
 std::optional<std::string> name_unsupported_key(std::string_view bytes) {
+  if (is_json_that(is_gnark_json_key, bytes)) return kGnarkJsonKey;
   // Only a Groth16 proving key continues with the domain's generator and its inverse.
   if (begins_with_domain(bytes) && scalar_at(bytes, 40) * scalar_at(bytes, 72) == Fr(1)) {
     return "this is a proving key of gnark, not its verifying key";
@@ -119,6 +134,7 @@ std::optional<std::string> name_unsupported_key(std::string_view bytes) {
 }
 
 std::optional<std::string> name_unsupported_proof(Format format, std::string_view bytes) {
+  if (is_json_that(is_gnark_json_proof, bytes)) return kGnarkJsonProof;
   // The size names these better than the selector, which changes with each release.
   constexpr std::size_t kSp1Plonk = 868;
   constexpr std::size_t kSp1PlonkSinceVersion6 = 964;

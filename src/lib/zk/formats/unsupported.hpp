@@ -22,4 +22,18 @@ namespace vcp::zk {
 /// Returns the end of a message about the name of a curve or protocol in a JSON file.
 [[nodiscard]] std::string not_supported(const json::Value& name);
 
+/// Return true for the output of Go's json.Marshal for a key or a proof of gnark.
+[[nodiscard]] bool is_gnark_json_key(const json::Value& json);
+[[nodiscard]] bool is_gnark_json_proof(const json::Value& json);
+
+inline constexpr const char* kGnarkJsonKey =
+    "gnark's JSON is not supported: write the key with WriteTo, after json.Unmarshal if you have "
+    "only this file";
+inline constexpr const char* kGnarkJsonProof =
+    "gnark's JSON is not supported: write the proof with WriteTo, after json.Unmarshal if you have "
+    "only this file";
+inline constexpr const char* kGnarkJsonWitness =
+    "gnark's JSON is not supported: write witness.Public() with WriteTo, or give its values in "
+    "the circuit's order as an array of decimal strings";
+
 }  // namespace vcp::zk

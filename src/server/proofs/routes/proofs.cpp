@@ -15,6 +15,7 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/fields.hpp"
+#include "vcp/zk/files.hpp"
 
 namespace vcp::rest {
 
@@ -33,6 +34,11 @@ constexpr Parameter kProofId{"id", param::Id<Digest>{"Digest"}, "The proof's id.
 
 void mark_development_key(json::Writer& writer, bool is_development) {
   if (is_development) writer.member("unsafe_development_key", true);
+}
+
+/// Marks a valid proof whose signals were compared with nothing.
+void mark_signals_from_prover(json::Writer& writer, const zk::Circuit& circuit, const Value& item) {
+  if (zk::has_signals_from_prover(circuit, item)) writer.member("signals_from_prover", true);
 }
 
 /// Loads the circuit named in the request, ready for verification.
@@ -86,6 +92,7 @@ Result<std::string> verify_one(ProofState& api, const http::Request& request) {
   writer.member("verified_at", to_rfc3339(api.now()))
       .member("verification_time_ms", checked.seconds * 1e3);
   if (!checked.outcome.valid) writer.member("reason", checked.outcome.reason);
+  if (checked.outcome.valid) mark_signals_from_prover(writer, circuit, body);
   mark_development_key(writer, circuit.has_development_key());
   writer.end_object();
   return response;
@@ -171,6 +178,7 @@ std::string render(const Batch& batch) {
     const zk::Outcome& outcome = batch.outcomes[i];
     writer.begin_object().member("index", i).member("valid", outcome.valid);
     if (!outcome.valid) writer.member("reason", outcome.reason);
+    if (outcome.valid) mark_signals_from_prover(writer, batch.circuit.value(), batch.proofs[i]);
     if (outcome.is_unreadable) writer.member("unreadable", true);
     writer.end_object();
   }
@@ -267,6 +275,9 @@ void define_proof_responses(Endpoints& endpoints) {
   const Schema reason = Schema::string().help("Why the proof is not valid.");
   const Schema unsafe = Schema::boolean().help(
       "Present if the circuit has a development key, under which anyone can forge proofs.");
+  const Schema from_prover = Schema::boolean().help(
+      "Present if a valid proof of ZoKrates came without `public_signals`. The prover then chose "
+      "what is proved, so compare the proof's `inputs` with those that you expect.");
   endpoints.define("ProofVerdict",
                    Schema::object()
                        .required("valid", Schema::boolean())
@@ -275,12 +286,14 @@ void define_proof_responses(Endpoints& endpoints) {
                        .required("verified_at", Schema::named("Time"))
                        .required("verification_time_ms", Schema::number().at_least(0))
                        .optional("reason", reason)
+                       .optional("signals_from_prover", from_prover)
                        .optional("unsafe_development_key", unsafe));
   const Schema verdict =
       Schema::object()
           .required("index", Schema::integer().at_least(0))
           .required("valid", Schema::boolean())
           .optional("reason", reason)
+          .optional("signals_from_prover", from_prover)
           .optional("unreadable",
                     Schema::boolean().help("Present if the proof could not be read, for example "
                                            "because it is in another format."));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "zokrates.hpp"
 
+#include <algorithm>
+#include <initializer_list>
 #include <type_traits>
 #include <utility>
 
@@ -91,6 +93,22 @@ bool is_g16_on_bn128(Members& members, Findings& findings) {
   return true;
 }
 
+G2 with_halves_swapped(G2 point) {
+  std::swap(point.x.c0, point.x.c1);
+  std::swap(point.y.c0, point.y.c1);
+  return point;
+}
+
+/// Early releases wrote c1 before c0, and their files do not say so. That order is taken only if
+/// it puts all points on the curve, and the usual order puts none there.
+void mend_early_order(const json::Value& file, std::initializer_list<G2*> points) {
+  const auto is_early = [](const G2* point) {
+    return !on_curve(*point) && on_curve(with_halves_swapped(*point));
+  };
+  if (file.find("scheme") || file.find("curve") || !std::ranges::all_of(points, is_early)) return;
+  for (G2* point : points) *point = with_halves_swapped(*point);
+}
+
 }  // namespace
 
 bool is_zokrates_key(const json::Value& json) {
@@ -108,6 +126,7 @@ std::optional<VerifyingKey> read_zokrates_key(const json::Value& json, const std
   reader.member(members, "gamma", key.gamma);
   reader.member(members, "delta", key.delta);
   reader.member(members, "gamma_abc", key.ic);
+  mend_early_order(json, {&key.beta, &key.gamma, &key.delta});
   members.reject_unknown();
   return findings.empty() ? std::optional(std::move(key)) : std::nullopt;
 }
@@ -125,6 +144,7 @@ ZokratesProof read_zokrates_proof(const json::Value& json, const std::string& po
     reader.member(points, "b", file.proof.b);
     reader.member(points, "c", file.proof.c);
     points.reject_unknown();
+    mend_early_order(json, {&file.proof.b});
   }
   reader.member(members, "inputs", file.inputs);
   members.reject_unknown();
