@@ -291,7 +291,8 @@ def test_a_split_stays_the_same_in_every_release_and_type_of_column(privacy, np)
 
 
 @pytest.mark.parametrize(("ids", "told"), [
-    (range(9), "row numbers, which void"), ([7, None, math.nan, ""], "3 of 4 .* no id"), ([1e17], "as text"),
+    (range(9), "row numbers, which void"),
+    ([7, None, math.nan, ""], "3 of 4 .* no id"), ([1e17], "as text"),
     ([5, 0, 3], "row numbers"), (["a", "b", "a"], "1 of 3 records repeat"),
     ([object()], "from run to run"), ([("a", 61), ("a", 62)], "Whole rows void"),
     ([{"id": "a", "age": 61}], "several columns")])

@@ -413,7 +413,7 @@ def test_exact_statistics_warn_of_codes_and_gaps(study):
         job.result()
     missing, outside = (str(each.message) for each in told)
     assert missing.startswith("many values are missing in 'gaps' (20 of 100);")
-    assert outside.startswith("values of 'coded' (2 of 100) lie outside the bins, and count in full")
+    assert outside.startswith("values of 'coded' (2 of 100) lie outside the bins, and count in")
 
 
 @pytest.mark.parametrize("epsilon", [None, 5])

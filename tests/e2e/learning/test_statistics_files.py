@@ -124,7 +124,8 @@ def test_the_check_also_takes_columns_and_uses_none_up(fl):
 
 def test_bad_arguments_are_refused(fl, path):
     policy = fl.Policy(COLUMNS)
-    for name, value in ("separator", ";;"), ("decimal", ";"), ("encoding", "hex"), ("thousands", "_"):
+    bad = {"separator": ";;", "decimal": ";", "encoding": "hex", "thousands": "_"}
+    for name, value in bad.items():
         with pytest.raises(ValueError, match=name):
             policy.check(path, **{name: value})
     with pytest.raises(ValueError, match="needs decimal=','"):

@@ -201,10 +201,10 @@ def test_every_refusal_of_json_names_it(client: Any, run: Vcp, tmp_path: Path) -
     claims += [{"proof": sound, "public_signals": witness}]
     batch = ok(client.post("proofs/verify/batch", json={"circuit_id": circuit, "proofs": claims}))
     said += [each["reason"] for each in batch["results"]]
-    files = {"k.json": key, "p.json": proof, "w.json": witness, "s.json": SIGNALS, "b.json": [proof]}
+    files = {"k.json": key, "p.json": proof, "w.json": witness, "s.json": SIGNALS, "all": [proof]}
     for name, content in files.items():
         (tmp_path / name).write_text(json.dumps(content))
-    for line in "k.json proof s.json", "key p.json s.json", "key proof w.json", "key --batch b.json":
+    for line in "k.json proof s.json", "key p.json s.json", "key proof w.json", "key --batch all":
         done = run(f"proofs verify {line}")
         assert done.returncode == 2
         said.append((done.stdout + done.stderr).decode())

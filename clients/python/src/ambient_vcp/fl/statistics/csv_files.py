@@ -199,7 +199,7 @@ def csv_file(table: object, format: Format) -> CsvFile | None:
     if not hasattr(table, "keys"):
         raise TypeError("the table must be a CSV file's path, a DataFrame or a dict of columns")
     if format != Format():
-        raise TypeError("separator, decimal, thousands and encoding apply only to a CSV file's path")
+        raise TypeError("separator, decimal, thousands and encoding apply only to a CSV file")
     return None
 
 
