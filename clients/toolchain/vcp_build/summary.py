@@ -37,6 +37,12 @@ class Summary:
             warnings.append("\n  ".join([heading, *doubts]))
         if has_failed and any(re.match(r".*(Boost::|-lboost_|Boost \w+ lib)", one) for one in log):
             warnings.append(f"configure looked for a library of Boost. {packages.BOOST_ADVICE}")
+        # Defining that macro for -pthread would change projects that work without their threads.
+        if any(re.search(r"error: .*_REENTRANT must be defined", one) for one in log):
+            warnings.append(
+                "configure's test for threads failed, so the program may lack its thread options. "
+                "To get them, configure it again with CPPFLAGS=-D_REENTRANT."
+            )
         if warnings and repeats_warnings:
             say("summary of this build:")
         for text in warnings:

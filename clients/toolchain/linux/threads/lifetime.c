@@ -19,7 +19,8 @@ static Thread* newest = &__vcp_main_thread;
 static void check_all_started(void) {
   for (const Thread* thread = __vcp_main_thread.next; thread; thread = thread->next) {
     if (!thread->has_started)
-      TRAP("the program never waited for a thread from pthread_create, so that thread did not run");
+      TRAP("the program never waited for a thread from pthread_create, so that thread did not run",
+           "; join it, or use the program's option that turns it off");
   }
 }
 

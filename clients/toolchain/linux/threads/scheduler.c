@@ -14,12 +14,15 @@
 
 enum {
   BUCKETS = 251,
-  POLLS_IN_A_TURN = 1024,      ///< This is an average.
-  WAKES_IN_A_TURN = 32,        ///< So is this.
-  PATIENCE = 16384,            ///< A thread is spinning if it has used this many turns, or yields.
+  POLLS_BEFORE_A_LOOK = 32,  ///< This is an average. The scheduler then looks at the deadlines.
+  LOOKS_IN_A_TURN = 32,
+  WAKES_IN_A_TURN = 32,        ///< This is an average too.
   SHORTEST_TURN_NS = 10000,    ///< The usual clock would stand still while threads spin.
   SUSPICIOUS_SLEEPS = 100000,  ///< So many in a row suggest that the others are in a deadlock.
 };
+// Before all threads take turns, one counts as spinning after this many turns, or this long.
+#define PATIENCE_TURNS 16384
+#define PATIENCE_NS UINT64_C(30000000000)
 
 static Thread* const main_thread = &__vcp_main_thread;
 static Link unstarted, ready, sleepers, waiters[BUCKETS];
@@ -138,6 +141,7 @@ __attribute__((noinline)) static void run_others(void) {
 static bool give_way(void) {
   if (__vcp_running != main_thread) return __vcp_pause();
   run_others();
+  main_thread->idle_turns = 0;
   return true;
 }
 
@@ -178,8 +182,22 @@ static void pass_turn(void) {
   if (!give_way()) take_out(place);
 }
 
+/// The usual clock advances by a microsecond when it is read, so looking at it would make time
+/// pass.
+static bool is_clock_running(void) {
+  static uint64_t step;
+  if (step == 0) step = -__vcp_now(), step += __vcp_now();
+  return step > 1000;
+}
+
+static bool is_spinning(Thread* thread) {
+  const uint64_t time = is_clock_running() ? __vcp_now() : 0;
+  if (thread->idle_turns++ == 0) thread->idle_since = time;
+  return thread->idle_turns >= PATIENCE_TURNS || time - thread->idle_since >= PATIENCE_NS;
+}
+
 static void end_turn(void) {
-  if (!takes_turns && has_other_threads() && ++__vcp_running->idle_turns >= PATIENCE) begin_turns();
+  if (!takes_turns && is_spinning(__vcp_running)) begin_turns();
   if (takes_turns) pass_turn();
 }
 
@@ -187,11 +205,18 @@ void __vcp_yield(void) { is_empty(&unstarted) ? end_turn() : pass_turn(); }
 
 // The code of ../../vcp_build/threads counts down the result of the first, and then calls both.
 
-__attribute__((used)) int __vcp_polls_in_next_turn(void) {
-  return POLLS_IN_A_TURN / 2 + draw_below(POLLS_IN_A_TURN);
+__attribute__((used)) int __vcp_polls_before_spin(void) {
+  return POLLS_BEFORE_A_LOOK / 2 + draw_below(POLLS_BEFORE_A_LOOK);
 }
 
 __attribute__((used)) void __vcp_spin(void) {
+  static unsigned looks;
+  if (!has_other_threads()) return;
+  // A sleeper may be about to tell this thread that its time is up.
+  const bool is_sleeper_due = !is_empty(&sleepers) && is_clock_running() &&
+                              THREAD_OF(sleepers.next, timer)->deadline <= __vcp_now();
+  if (is_sleeper_due) begin_turns();
+  if (!is_sleeper_due && ++looks % LOOKS_IN_A_TURN != 0) return;
   end_turn();
   __vcp_deliver_signals();
 }

@@ -34,6 +34,7 @@ typedef struct Thread {
   uint64_t deadline;
   bool is_waiting, has_timed_out, has_started, has_ended;
   int idle_turns;
+  uint64_t idle_since;
   struct Thread* starter;
   void* thread_pointer;  ///< This differs from `self` in a member of an OpenMP team.
   uintptr_t locals;

@@ -49,7 +49,7 @@ def prepare(module: Module) -> None:
         left = module.add_global(I32, i32_const(1))
         get, put = encode(GLOBAL_GET, left), encode(GLOBAL_SET, left)
         poll = get + i32_const(1) + I32_SUBTRACT + put + get + NOT + bytes([IF, NO_RESULT])
-        poll += encode(CALL, module.named("__vcp_polls_in_next_turn")) + put
+        poll += encode(CALL, module.named("__vcp_polls_before_spin")) + put
         poll += encode(CALL, module.named("__vcp_spin")) + bytes([END])
     for index, body in module.bodies.items():
         if polls.MARK in body:

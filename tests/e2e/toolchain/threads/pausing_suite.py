@@ -38,6 +38,7 @@ def test_the_pauses_happen(pausing: list[str]) -> None:
 @pytest.mark.parametrize("part", range(torture_suite.PARTS if EXHAUSTIVE else 1))
 def test_gccs_torture_tests_with_a_pause_at_every_call(pausing: list[str], part: int) -> None:
     names = sorted(torture_suite.torture_tests().keys() - torture_suite.expected_messages().keys())
+    names.remove("eeprof-1")  # It tests the instrumentation that the pauses replace.
     random.Random(2).shuffle(names)
     torture_suite.check_torture_tests(names[part :: torture_suite.PARTS], *pausing)
 

@@ -47,6 +47,32 @@ def test_threads_that_need_not_take_turns_keep_the_order_of_release_0_6() -> Non
     assert succeed("vcp", "run", "a.out") == expected
 
 
+def test_a_sleeper_stops_a_worker_that_seldom_looks() -> None:
+    source = f"""#include <unistd.h>\n#include "{HERE}/scenes.h"
+        static volatile int must_stop;
+        double sum;
+        static void* work(void* rounds) {{
+          for (; !must_stop; ++rounds) for (int i = 1; i < 100000; ++i) sum += 1.0 / i;
+          return rounds;
+        }}
+        int main() {{
+          const pthread_t worker = start(work, 0);
+          usleep(20000);
+          must_stop = 1;
+          printf("%ld", join(worker));
+        }}"""
+    succeed(VCP_BUILD, "cc", "-O2", written("a.c", source))
+    assert 0 < int(succeed("vcp", "run", "a.out", "--running-clock", "--gas=1e9")) < 100
+
+
+def test_the_summary_says_why_configure_found_no_threads() -> None:
+    probe = '#ifndef _REENTRANT\n#error "_REENTRANT must be defined"\n#endif'
+    written("conftest.c", probe)
+    script = "sleep 0.1; cc -pthread $CPPFLAGS -c conftest.c 2> config.log"
+    assert "CPPFLAGS=-D_REENTRANT" in run(VCP_BUILD, "bash", "-c", script).stderr
+    assert run(VCP_BUILD, "env", "CPPFLAGS=-D_REENTRANT", "bash", "-c", script).stderr == ""
+
+
 def test_a_large_main_stack_is_not_taken_again_by_each_thread() -> None:
     build_both(HERE / "stacks.c", "-O2", "-Wl,-z,stack-size=134217728")
     assert succeed("vcp", "run", "module", "growth") == succeed("./native", "growth")
