@@ -11,5 +11,6 @@ def test_the_guide_to_scipy(programs, start_daemon, start_node, tmp_path):
     reader.add_to_path(native_science().parent)
     for built in (scipy_interpreter(), sklearn_interpreter()):
         reader.has(f"clients/python/src/ambient_vcp/{built.name}", built)
+    reader.compares_calls()
     # The calls wait while the node compiles both interpreters, which takes minutes for each.
     reader.follow("docs/guides/scipy.md", timeout=1800)

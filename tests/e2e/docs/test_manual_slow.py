@@ -53,6 +53,7 @@ def test_the_readme(reader):
     built = reader.checkout / "build/release"
     succeed(built / "bin/vcp", "modules", "add", built / "examples/wordcount.wasm",
             "--name", "wordcount", env=reader.env)
+    reader.compares_calls()
     reader.follow("README.md")
 
 
@@ -60,6 +61,7 @@ def test_the_readme_of_the_python_package(reader):
     give_python_interpreter(reader)
     reader.has_python_package()
     reader.has("wordcount.wasm", reader.checkout / "build/release/examples/wordcount.wasm")
+    reader.compares_calls()
     reader.follow("clients/python/README.md")
 
 
@@ -91,6 +93,7 @@ def test_python(reader):
         succeed("git", "-c", "user.name=reader", "-c", "user.email=reader@example.org", *arguments,
                 cwd=reader.checkout, env=reader.env)
     reader.replacements["/srv/ambient-vcp"] = reader.checkout
+    reader.compares_calls()
     reader.follow("docs/guides/python.md")
 
 

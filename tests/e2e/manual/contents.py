@@ -15,8 +15,8 @@ QUICK = ["SECURITY.md", "examples/README.md", "docs/operating/load-tests.md",
          *_in("docs/operating",
               "browsers clusters installing machine-code security sharing witnesses"),
          *_in("docs/reference",
-              """errors exec export-folders limits proof-formats python-checks python-interpreter
-                 python-pools receipts rest sandbox segments""")]
+              """errors exec export-folders limits proof-formats python-checks python-compare
+                 python-interpreter python-pools receipts rest sandbox segments""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",

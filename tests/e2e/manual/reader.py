@@ -76,6 +76,12 @@ class Reader:
         """Stands in for `pip install ./clients/python` on pages that only mention it."""
         self.env["PYTHONPATH"] = str(self.checkout / "clients/python/src")
 
+    def compares_calls(self):
+        """Adds the option `compare` to all Python examples. It does not change what they submit,
+        and a false alarm or a warning would change what they print."""
+        self.replacements |= {"Mesh()": "Mesh(compare=5)", "Pool()": "Pool(compare=5)",
+                              'backend="vcp"': 'backend="vcp", compare=5'}
+
     def follow(self, page, after_block=None, **shell_options):
         """Runs a page. `after_block` does for each block what the page says only in words.
 

@@ -10,6 +10,7 @@ from .errors import (
     MeshWarning,
     ReceiptError,
     RepairFailed,
+    ResultsDiffer,
     TaskFailed,
     Unreachable,
 )
@@ -70,6 +71,7 @@ __all__ = [
     "ReceiptError",
     "RepairFailed",
     "RepairReport",
+    "ResultsDiffer",
     "Score",
     "SetInfo",
     "Sets",

@@ -7,14 +7,15 @@ from .base.errors import (
     MeshWarning,
     ReceiptError,
     RepairFailed,
+    ResultsDiffer,
     Unreachable,
     WrongFile,
 )
 from .tasks.answers import TaskFailed
 
 __all__ = [
-    "ApiError", "MeshError", "MeshWarning", "ReceiptError", "RepairFailed", "TaskFailed",
-    "Unreachable", "WrongFile",
+    "ApiError", "MeshError", "MeshWarning", "ReceiptError", "RepairFailed", "ResultsDiffer",
+    "TaskFailed", "Unreachable", "WrongFile",
 ]  # fmt: skip
 
 for _name in __all__:

@@ -28,6 +28,7 @@ import httpx
 from .base.errors import ApiError, warn
 from .base.tables import Table
 from .functions import AsyncFunction
+from .functions.comparing.comparer import Comparer
 from .functions.environment import Environments
 from .many.copies import with_copy_group
 from .many.maps import Map, Plan, Prepare
@@ -108,6 +109,11 @@ class AsyncMesh:
 
     While the coordinator is away, a request is repeated for at least `keep_trying` seconds, up to
     12 hours. Nothing is submitted twice.
+
+    `compare=N` also runs the first N calls of each function on this machine, side effects included,
+    and raises ResultsDiffer if a node's outcome is another. `compare_tolerance` is the relative
+    tolerance for floats, or a pair of that and an absolute one. A function, a pool or an executor
+    may have its own values of both.
     """
 
     def __init__(
@@ -123,14 +129,18 @@ class AsyncMesh:
         witnesses: Keys | None = None,
         required_witnesses: int | None = None,
         keep_trying: float = 0,
+        compare: int = 0,
+        compare_tolerance: float | tuple[float, float] | None = None,
     ) -> None:
         trusted = read_witnesses(witnesses, required_witnesses)
+        comparer = Comparer(compare, compare_tolerance)
         self._api = Api(server, token, ca_file, ca_fingerprint, keep_trying)
         self._work = Work(self._api)
         self._environments = Environments(
             self._work,
             python or os.environ.get("VCP_PYTHON"),
             python_version or os.environ.get("VCP_PYTHON_VERSION") or None,
+            comparer,
         )
         self.sets = AsyncSets(self._work)
         self.blobs = AsyncBlobs(self._api)

@@ -68,6 +68,10 @@ class RepairFailed(MeshError):
     """A call with `repair=True` could not remove all doubt about its results."""
 
 
+class ResultsDiffer(MeshError):
+    """With the option `compare`, a call had another outcome on a node than on this machine."""
+
+
 def _advice_on_limits(fields: dict[str, str]) -> str:
     if "/timeout" in fields:
         return "; use time_limit=SECONDS"

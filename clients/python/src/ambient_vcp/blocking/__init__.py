@@ -134,6 +134,8 @@ class Mesh(_Blocking[AsyncMesh]):
         witnesses: Keys | None = None,
         required_witnesses: int | None = None,
         keep_trying: float = 0,
+        compare: int = 0,
+        compare_tolerance: float | tuple[float, float] | None = None,
     ) -> None:
         mesh = AsyncMesh(
             server,
@@ -146,6 +148,8 @@ class Mesh(_Blocking[AsyncMesh]):
             witnesses=witnesses,
             required_witnesses=required_witnesses,
             keep_trying=keep_trying,
+            compare=compare,
+            compare_tolerance=compare_tolerance,
         )
         super().__init__(Loop(), mesh)
         mesh.receipt_of = self.receipt
@@ -250,6 +254,7 @@ class Mesh(_Blocking[AsyncMesh]):
         if options.get("initializer") is None:  # Wrappers pass on the defaults of both options.
             options.pop("initargs", None)
         seeds = Seeds(options)
+        options["compare"] = self._async._environments.comparer.overridden_by(options)
         if options.get("files") is not None:
             options["files"] = repeatable(options["files"])
 

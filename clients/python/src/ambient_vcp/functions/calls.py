@@ -29,6 +29,7 @@ from ..tasks.submission import Prepared, submission
 from ..tasks.task_group import TaskGroup
 from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
+from .compared_calls import ComparedCalls, TaskComparison
 from .definition import Call
 from .environment import Environment
 from .habits.file_reports import FileReports
@@ -52,6 +53,11 @@ class Calls:
         self._options = with_copy_group(remote.options)
         self.definition = remote.define()
         self.definition.bind(keywords, is_shared=is_shared)
+        self._keywords = keywords
+        self._compared: ComparedCalls | None = None
+        if remote.comparer.wants(remote.function):
+            shared = (remote.function, {**keywords}) if is_shared else None
+            self._compared = ComparedCalls(remote.comparer, remote, self.definition, shared)
         self._submissions: dict[object, tuple[Environment, dict[str, Any]]] = {}
         self._reports = FileReports(self.definition.name, self.definition.hidden_folders)
         self._warnings = NodeWarnings(self.definition.name)
@@ -95,6 +101,9 @@ class Calls:
     ) -> tuple[Call, bytes]:
         """Encodes a call. `called` are those of its arguments that the function always calls."""
         call = self.definition.call(args, called)
+        item = self.remote.function, args, self._keywords
+        if self._compared and (comparison := self._compared.start(call, item)):
+            call = replace(call, check=TaskComparison(comparison, self.definition))
         return call if seed is None else replace(call, seed=seed), self._preamble + call.input
 
     async def finish(self, batch: Iterable[tuple[Call, Any]]) -> list[Prepared]:
@@ -123,8 +132,9 @@ class Calls:
 
     async def submit(self, batch: Iterable[tuple[Call, bytes]]) -> list[AsyncTask[Any]]:
         """Submits prepared calls together."""
-        prepared = await self.finish(batch)
-        return await self.remote.work.submit(prepared, self.result, self.repair, self.group)
+        batch = list(batch)
+        prepared, checks = await self.finish(batch), [call.check for call, _ in batch]
+        return await self.remote.work.submit(prepared, self.result, self.repair, self.group, checks)
 
     def repair(self, ended: TaskInfo, body: dict[str, Any]) -> dict[str, Any] | None:
         """Returns the submission that replaces a call which could not return its result."""

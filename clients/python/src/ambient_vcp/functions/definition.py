@@ -18,6 +18,7 @@ from ..calls.runtime import FILE, runtime
 from ..interpreter import DEFAULT_VERSION, LINKED_MODULES, MODULES_WITH_SCIPY
 from ..tasks.answers import NEWER_SYNTAX
 from ..tasks.uploads.content import Content
+from ..tasks.waiting import Check
 from .certain_imports import certain_imports
 from .habits.hidden_folders import HiddenFolders
 from .habits.random_generators import SentGenerators, reseeds_first
@@ -47,6 +48,7 @@ class Call:
     new_syntax: str  # why the default version of Python cannot compile its code, or ""
     files: Mapping[str, Content]  # those that its own arguments bring along
     seed: int | None = None  # if it has one of its own
+    check: Check | None = None  # with the option `compare`
 
     @property
     def file_bytes(self) -> int:

@@ -28,6 +28,7 @@ from ..packages.resolver import WITH_PANDAS
 from ..tasks.submission import Program
 from ..tasks.uploads.content import file_version, is_large_file
 from ..tasks.work import Work
+from .comparing.comparer import Comparer
 from .delivery import Delivery
 from .habits.random_generators import SentGenerators
 
@@ -59,8 +60,11 @@ class Environment:
 class Environments:
     """The state that one client's functions share."""
 
-    def __init__(self, work: Work, python: Program | None, version: str | None) -> None:
+    def __init__(
+        self, work: Work, python: Program | None, version: str | None, comparer: Comparer
+    ) -> None:
         self.work = work
+        self.comparer = comparer
         self.delivery = Delivery(work.api)
         self.downloads = asyncio.Semaphore(DOWNLOADS)
         self.generators = SentGenerators()

@@ -54,6 +54,7 @@ class Remote:
         self.function = function
         self.time_limit = time_limit
         self.options = {**options}
+        self.comparer = envs.comparer.overridden_by(self.options)
         self.exact = bool(self.options.pop("exact", False))
         self.returns_paths = bool(self.options.pop("returns_paths", False))
         self.stdout = self.options.pop("stdout", None)

@@ -8,7 +8,7 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Generic, TypeVar
 
-from ..base.errors import ApiError, MeshError
+from ..base.errors import ApiError, MeshError, ResultsDiffer
 from ..base.progress import Progress
 from ..tasks.answers import TaskFailed, TaskInfo
 from ..tasks.replicates import EqualReplicates
@@ -140,8 +140,9 @@ class Window(Generic[T]):
             while self._unsent and self._error is None and not self._is_cancelled:
                 batch = [self._unsent.popleft() for _ in range(min(len(self._unsent), BATCH))]
                 finished = batch if self._finish is None else await self._finish(batch)
+                checks = [getattr(submission, "check", None) for submission, _ in batch]
                 tasks = await self._work.submit(
-                    finished, self._count_and_read, self._repair, self._group
+                    finished, self._count_and_read, self._repair, self._group, checks
                 )
                 self._tasks += tasks
                 for task in tasks:
@@ -165,8 +166,9 @@ class Window(Generic[T]):
 
     def _pop(self) -> AsyncTask[T]:
         task, values = self._tasks.popleft(), self._values.popleft()
-        if not task.cancelled() and (error := task.exception()) and _has_failed(task):
-            name_item(error, self._taken, values)
+        if not task.cancelled() and (error := task.exception()):
+            if _has_failed(task) or isinstance(error, ResultsDiffer):
+                name_item(error, self._taken, values)
         self._taken += 1
         return task
 

@@ -25,6 +25,7 @@ from ..functions.seeds import CallSeeds
 from ..tasks.answers import TaskFailed
 from ..tasks.arguments import SAME_NUMBERS
 from ..tasks.submission import refuse_repair
+from .compared_batches import ComparedBatches, Comparisons, compare
 from .exceptions import recreate
 from .extras import Item
 from .reports import Reports
@@ -49,6 +50,9 @@ class Batches:
         self, mesh: Mesh, options: Mapping[str, Any], reports: Reports, is_seeded: bool
     ) -> None:
         refuse_repair(options)
+        options = {**options}
+        comparer = mesh._async._environments.comparer.overridden_by(options)
+        self.compared = ComparedBatches(comparer, options)
         self.sender = BatchSender(mesh, options, reports.group)
         has_seed = is_seeded or options.get("seed") is not None
         if options.get("reuse") and not has_seed:
@@ -88,47 +92,58 @@ class Batches:
     def cancel(self) -> None:
         """Cancels the unfinished batches, and all later ones."""
         self.sender.cancel()
+        self.compared.cancel()
 
-    def _submit(self, *batches: Batch) -> list[Future]:
-        return list(map(self._follow, batches, self.sender.send([*batches])))
+    def _submit(self, *batches: Batch, comparisons: Comparisons | None = None) -> list[Future]:
+        """Sends batches. Calls that have been sent before keep their `comparisons`."""
+        follow = functools.partial(self._follow, comparisons)
+        return list(map(follow, batches, self.sender.send([*batches])))
 
-    def _follow(self, batch: Batch, sent: Sent | Exception) -> Future:
+    def _follow(
+        self, comparisons: Comparisons | None, batch: Batch, sent: Sent | Exception
+    ) -> Future:
         has_several = len(batch.items) > 1
         if isinstance(sent, Exception):
             if has_several and isinstance(sent, (ApiError, ValueError)):  # It may be too large.
-                return self._submit_each(batch, [])
+                return self._submit_each(batch, 0, attempt(list), comparisons)
             return failed(sent)
+        started = self.compared.start(sent) if comparisons is None else comparisons
         if has_several and self._timeouts is not None:
             self._loop.call_soon(functools.partial(self._timeouts.watch, sent.task._task))
         future = Future()
         self._running.add(future)
-        sent.task.add_done_callback(lambda _: self._settle(sent, future))
+        sent.task.add_done_callback(lambda _: self._settle(sent, started, future))
         return future
 
-    def _settle(self, sent: Sent, future: Future) -> None:
-        parts = [self._finish(sent)]
+    def _settle(self, sent: Sent, comparisons: Comparisons, future: Future) -> None:
+        parts = [self._finish(sent, comparisons)]
         self._running.discard(future)
         if not self._running:  # The program might end before the advice is given.
             parts.append(self._measurement)
         gather(parts, future)
 
-    def _finish(self, sent: Sent) -> Future:
+    def _finish(self, sent: Sent, comparisons: Comparisons) -> Future:
         try:
             results = self._read(sent)
         except Exception as error:
             if len(sent.batch.items) == 1 or not _may_be_a_limit(error):
-                return failed(error)
+                return compare(sent, comparisons, [], error) if any(comparisons) else failed(error)
             results = []
-        return self._submit_each(sent.batch, results)
+        due = comparisons[: len(results)]
+        first = compare(sent, due, results) if any(due) else attempt(lambda: results)
+        return self._submit_each(sent.batch, len(results), first, comparisons)
 
-    def _submit_each(self, batch: Batch, results: list[Any]) -> Future:
-        """Completes the results of a batch, with a task for each call that has none."""
-        parts = [attempt(lambda: results)]
-        if len(results) < len(batch.items):
+    def _submit_each(
+        self, batch: Batch, done: int, first: Future, comparisons: Comparisons | None
+    ) -> Future:
+        """Completes the `first` results of a batch, with a task for each call after `done`."""
+        parts = [first]
+        if done < len(batch.items):
             self.size, self._max_size = 1, min(self._max_size, len(batch.items) // 2)
         generators = SentGenerators()  # Sending a call again does not repeat its draws.
-        for item in batch.items[len(results) :]:
-            parts += self._submit(replace(batch, items=[item], generators=generators))
+        for at, item in enumerate(batch.items[done:], done):
+            single = replace(batch, items=[item], generators=generators)
+            parts += self._submit(single, comparisons=comparisons and comparisons[at : at + 1])
             if parts[-1].done() and parts[-1].exception() is not None:
                 break
         return gather(parts, Future())

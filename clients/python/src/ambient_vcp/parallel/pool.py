@@ -61,6 +61,7 @@ class Pool:
             options["files"] = repeatable(options["files"])
         self._seeds = Seeds(options)
         self._mesh = mesh or default_mesh()
+        options["compare"] = self._mesh._async._environments.comparer.overridden_by(options)
         initargs = _arguments("initargs", initargs)
         self._options = {**options, "initializer": initializer, "initargs": initargs}
         self._initargs = State(initargs)
@@ -238,7 +239,8 @@ class Pool:
     def _batches_for(self, func: Work, rows: Rows, waits: bool) -> Batches:
         """Fixes a map's function now, because another thread sends its calls later."""
         batches = self._new_batches()
-        batches.sender.take_snapshot(func, rows, waits)
+        if calls := batches.sender.take_snapshot(func, rows, waits):
+            batches.compared.begin_map(func, calls)
         return batches
 
     def _result_of(self, whole: Future) -> AsyncResult[Any]:

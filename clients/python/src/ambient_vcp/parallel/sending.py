@@ -55,6 +55,7 @@ class Prepared:
 class Sent:
     batch: Batch
     calls: Calls
+    call: Call
     size: int  # in bytes
     task: Task[Any]
 
@@ -73,7 +74,7 @@ class BatchSender:
     `initargs`."""
 
     def __init__(self, mesh: Mesh, options: Mapping[str, Any], group: TaskGroup) -> None:
-        own = {**options, "exact": True}
+        own = {**options, "exact": True, "compare": 0}  # Batches compares the calls inside.
         own.update((name, it.copy()) for name, it in options.items() if type(it) is dict)
         self._initializer = own.pop("initializer", None)
         initargs = tuple(own.pop("initargs", None) or ())
@@ -93,7 +94,7 @@ class BatchSender:
         self._sending = threading.RLock()
         self._is_cancelled = self._lacks_joblib = False
 
-    def take_snapshot(self, function: Any, rows: Rows, waits: bool) -> None:
+    def take_snapshot(self, function: Any, rows: Rows, waits: bool) -> Calls | None:
         """Fixes the function of all batches as it is now. If that fails, each gets the error."""
         try:
             series = self._new_series(_name_of(function))
@@ -101,6 +102,8 @@ class BatchSender:
             self._series[self._snapshot] = series
         except Exception as error:
             self._snapshot_error = error
+            return None
+        return series.calls
 
     def send(self, batches: list[Batch]) -> Sequence[Sent | Exception]:
         """Returns the task or the error of each batch. They share one request if possible."""
@@ -219,7 +222,7 @@ class BatchSender:
 def _submit(prepared: list[Prepared]) -> list[Sent]:
     tasks = prepared[0].series.submit([(it.call, it.content) for it in prepared])
     return [
-        Sent(it.batch, it.series.calls, len(it.content) + it.call.file_bytes, task)
+        Sent(it.batch, it.series.calls, it.call, len(it.content) + it.call.file_bytes, task)
         for it, task in zip(prepared, tasks, strict=True)
     ]
 

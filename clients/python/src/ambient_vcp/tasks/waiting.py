@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from itertools import chain, islice
-from typing import Any, TypeVar
+from typing import Any, Protocol, TypeVar
 
 import httpx
 
@@ -39,6 +39,14 @@ ENDS = re.compile("|".join(f'"{status}"' for status in TaskInfo.ENDED).encode())
 T = TypeVar("T")
 
 
+class Check(Protocol):
+    """A test of an ended task. Its exception takes the place of the task's outcome."""
+
+    async def run(self, task: TaskInfo) -> None: ...
+
+    def close(self) -> None: ...
+
+
 class AsyncTask(asyncio.Future[T]):
     """A submitted task. `await` it to get its answer, or TaskFailed.
 
@@ -56,6 +64,7 @@ class AsyncTask(asyncio.Future[T]):
         self._completed: TaskInfo | None = None
         # Gets the ended task, and returns whether another takes its place.
         self._repeat: Callable[[AsyncTask[T], TaskInfo], bool] | None = None
+        self._check: Check | None = None
         self._stops = 0  # the number of calls of `stop` in progress
         self._group: TaskGroup | None = None  # None if the task is a job by itself
         self.repair: RepairReport | None = None  # set by `retry(suspect=True)`
@@ -113,6 +122,11 @@ class AsyncTask(asyncio.Future[T]):
             return info
         return replace(info, _retries=await ask_for_retries(self._waiting.api, f"/tasks/{info.id}"))
 
+    def hold_for(self, check: Check) -> None:
+        """Delays this future's outcome until a check has passed."""
+        self._check = check
+        self.add_done_callback(lambda _: check.close())
+
     def settle(self, info: TaskInfo) -> None:
         """Completes this future with the task's outcome."""
         if info.status == "cancelled" and self._stops:  # The event overtook the response.
@@ -120,10 +134,23 @@ class AsyncTask(asyncio.Future[T]):
         elif info.status != "completed":
             may_repeat = info.status == "failed" and not self.done() and not self._stops
             if not (may_repeat and self._repeat and self._repeat(self, info)):
-                self.fail(TaskFailed(info))
+                self._deliver(info)
         elif not self.done() and self._completed is None:
             if not self._stops and self._repeat and self._repeat(self, info):
                 return
+            self._deliver(info)
+
+    def _deliver(self, info: TaskInfo) -> None:
+        check, self._check = self._check, None
+        if self.done():
+            return
+        if check is not None:
+            checking = asyncio.create_task(check.run(info))
+            checking.add_done_callback(lambda _: self._checked(checking, info))
+            self.add_done_callback(lambda _: checking.cancel())
+        elif info.status != "completed":
+            self.fail(TaskFailed(info))
+        else:
             self._completed = replace(info, _request=self._request, _first_id=self._first_id)
             try:
                 result = self._read(self._completed)
@@ -135,6 +162,13 @@ class AsyncTask(asyncio.Future[T]):
                 self.add_done_callback(lambda _: result.cancel())
             else:
                 self.set_result(result)
+
+    def _checked(self, checking: asyncio.Task[None], info: TaskInfo) -> None:
+        error = MeshError(CLOSED) if checking.cancelled() else checking.exception()
+        if isinstance(error, Exception):
+            self.fail(error)
+        else:
+            self._deliver(info)
 
     def _fetched(self, rest: asyncio.Task[T]) -> None:
         error = MeshError(CLOSED) if rest.cancelled() else rest.exception()

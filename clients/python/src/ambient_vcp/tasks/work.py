@@ -34,7 +34,7 @@ from .uploads.content import Content
 from .uploads.modules import IdFromServer, Modules
 from .uploads.shared_files import SharedFiles
 from .uploads.uploader import Uploader, for_each
-from .waiting import AsyncTask, Waiting
+from .waiting import AsyncTask, Check, Waiting
 
 BATCH = 1000  # tasks that are submitted together
 REPEATS = 8  # failed tasks that are being submitted again at the same time
@@ -112,11 +112,12 @@ class Work:
         read: Callable[[TaskInfo], T],
         repair: Repair | None = None,
         group: TaskGroup | None = None,
+        checks: Sequence[Check | None] = (),
     ) -> list[AsyncTask[T]]:
         """Submits tasks in a batch. If one is refused, cancels the others and raises an ApiError
-        whose `index` is its position in the batch."""
+        whose `index` is its position in the batch. `checks` is empty, or has one for each task."""
         ready = await self.with_inputs(batch)
-        return await self._finish(self._create(ready, read, repair, group)) if ready else []
+        return await self._finish(self._create(ready, read, repair, group, checks)) if ready else []
 
     def _repeat(self, repair: Repair, task: AsyncTask[Any], failed: TaskInfo) -> bool:
         """Starts to submit a task again, if it gave no usable result and can be repaired."""
@@ -181,6 +182,7 @@ class Work:
         read: Callable[[TaskInfo], T],
         repair: Repair | None,
         group: TaskGroup | None,
+        checks: Sequence[Check | None],
     ) -> list[AsyncTask[T]]:
         tasks: list[AsyncTask[T]] = []
         repeat = partial(self._repeat, repair) if repair else None
@@ -193,6 +195,8 @@ class Work:
                             tasks.append(self.waiting.add(outcome["task_id"], read, connection))
                             tasks[-1]._request, tasks[-1]._repeat = ready[index][1], repeat
                             tasks[-1]._group = group
+                            if checks and (check := checks[index]):
+                                tasks[-1].hold_for(check)
                             if group is not None:
                                 group.expect(tasks[-1])
                     _raise_if_refused(outcomes, first)
