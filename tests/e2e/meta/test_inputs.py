@@ -186,7 +186,8 @@ def test_what_the_programs_are_built_from_is_an_input(programs: Any, assert_read
     build = programs.bin_dir.parent
     built = ninja_sources(build, "vcpd", "vcp", "vcp-node", "vcp-load", "examples")
     assert {"web/page.js", "deploy/install.sh"} <= built
-    others = parts("*") - parts(f"{SANDBOX} toolchain vcp-build.projects vcp-build.recipes scipy.pins")
+    builds = "toolchain vcp-build.projects vcp-build.recipes"
+    others = parts("*") - parts(f"{SANDBOX} {builds} scipy.pins")
     assert_read(" ".join(others), built)
     assert_read(f"{CPP} compile conda.* suites.core", ninja_sources(build, "unit_tests"))
 

@@ -9,7 +9,8 @@ from ..tuning.instructions import CALL, CALL_INDIRECT, GLOBAL_GET
 
 # Most functions can reach one of these, which end the program or call only the C++ library.
 NEVER_PAUSES = re.compile(
-    rb"abort|__assert_fail|__dynamic_cast|_Unwind_CallPersonality|.*::_*(terminate|unexpected)\(.*"
+    rb"abort|__assert_fail|__dynamic_cast|_Unwind_CallPersonality"
+    rb"|(std|__cxxabiv1)::_*(terminate|unexpected)\(.*"
 )
 
 
@@ -41,6 +42,6 @@ class CallGraph:
 
     def pausing(self, excluded: set[int]) -> set[int]:
         """Returns the functions of threads that can reach a pause, without passing the excluded."""
-        callers = self.callers | dict.fromkeys(excluded, [])
+        callers = self.callers | {one: list[int]() for one in excluded}
         found = reachable(callers, {self._module.named("__vcp_pause"), *self.indirect})
         return (found - excluded) & self.in_threads

@@ -113,6 +113,10 @@ void call_once_and_fail() {
   SHOW(attempts * 10 + total);
 }
 
+struct Pool {
+  [[gnu::noinline]] static void terminate(int) { meeting.arrive_and_wait(), ++total; }
+};
+
 void use_futures() {
   std::promise<int> input;
   auto doubled = std::async(std::launch::async, [given = input.get_future()]() mutable {
@@ -161,6 +165,7 @@ int main(int, char** arguments) {
   SCENE("main returns") end_main_thread(false);
   SCENE("main exits") end_main_thread(true);
   SCENE("call_once") call_once_and_fail();
+  SCENE("a name like the library's") run_threads(3, Pool::terminate), SHOW(total);
   SCENE("futures") use_futures();
   SCENE("C++20") use_newer_tools();
 }
