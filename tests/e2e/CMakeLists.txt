@@ -12,7 +12,7 @@ set(slow bucket_content client_failover clients cmake compiled_circuits database
          monitoring page_checks page_history page_operator page_retry page_submitter page_trust
          page_views installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node tab_outages tab_replay tab_stretches timeouts wheel
-         witnesses_takeover compare compare_values function_lacks
+         witnesses_takeover compare compare_values function_lacks function_titles
          direct export_crate pool pool_comparison pool_differences pool_upgrade python_doubt s3_client
          fl_client flower secure_guards secure_jobs secure_takeover
          webhook_delivery webhook_guard webhook_takeover)

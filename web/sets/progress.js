@@ -10,9 +10,13 @@ export const setName = (set) => set.name || `Set ${shortId(set.set_id)}`;
 export const timeLeft = (set) => set.seconds_left != null && duration(1_000 * set.seconds_left);
 
 /** @param {Api.Set} set */
-export function setProgress(set) {
-  const { tasks, completed, failed, cancelled, running, never_submitted, repairing = 0 } = set;
-  const all = tasks + (never_submitted ?? 0);
+export const setProgress = (set) => progressLevel(set, set.tasks + (set.never_submitted ?? 0));
+
+/**
+ * @param {Pick<Api.Set, "completed" | "failed" | "cancelled" | "running"> & {repairing?: number}} counts
+ * @param {number} all
+ */
+export function progressLevel({ completed, failed, cancelled, running, repairing = 0 }, all) {
   return stackedLevel({ good: completed, bad: failed, soft: cancelled, calm: running }, all, [
     `${count(completed)} of ${count(all)}`,
     failed > 0 && `, ${count(failed)} failed`,

@@ -2,9 +2,21 @@
 // Describes what a task runs as it would be typed: the program and its arguments.
 
 import { make } from "../dom.js";
-import { programText } from "../ui/links.js";
+import { programText, viewLink } from "../ui/links.js";
 
 const kMostCharacters = 120;
+// The Python package gives these tags to its calls, whose arguments are only its own source code.
+const kFunctionTag = "vcp.function";
+export const kJobTag = "vcp.job";
+
+/** @param {Api.TaskInfo} task */
+export const functionOf = (task) => task.tags?.[kFunctionTag] ?? "";
+
+/** @param {Api.TaskInfo} task */
+export function jobLink(task) {
+  const job = task.tags?.[kJobTag];
+  return job && viewLink("tasks", { tag: `${kJobTag}=${job}` }, job);
+}
 
 /**
  * Quotes an argument as a shell would need it, so that its boundaries are visible.
@@ -38,6 +50,7 @@ export const clipped = (text) =>
  */
 export function commandOf(task) {
   if (task.task_type === "zk_proof" && task.verification.circuit_id) return "a proof";
+  if (functionOf(task)) return make("bdi", {}, functionOf(task));
   const rest = clipped([callOf(task), argumentsOf(task)].filter(Boolean).join(" "));
   return [make("bdi", {}, programText(task)), rest && [" ", make("bdi", {}, rest)]];
 }

@@ -2,11 +2,12 @@
 // The lists of tasks and of dead letters, with filters and actions on many rows.
 
 import { messageOf, statusOf } from "../api.js";
-import { make, makeTable, note, shortId, show, unseen } from "../dom.js";
+import { make, makeTable, note, section, shortId, show, unseen } from "../dom.js";
 import { resolveProgram } from "../programs/catalog.js";
 import { itemLink } from "../ui/links.js";
 import { filterForm, kPage, noMatch, pager } from "../ui/lists.js";
 import { selectionActions } from "./bulk.js";
+import { jobIn, jobSummary } from "./job.js";
 import { matchingActions } from "./matching.js";
 import { isAmbiguous, looksLikeId, readByShortId } from "./search.js";
 import { idOf, isSet, kStatuses, nameOf, readTasks, readWork, workColumns } from "./table.js";
@@ -147,7 +148,17 @@ export function openTasks(place) {
     id: { label: "Open by id", placeholder: "or its start" },
   });
   const list = taskList(place, workColumns(place.session), {}, "There are no tasks yet.");
-  return { ...list, title: "Tasks", content: [filters, list.content] };
+  const job = jobIn(place.query.get("tag"));
+  if (!job) return { ...list, title: "Tasks", content: [filters, list.content] };
+  const summary = jobSummary(place, job);
+  return {
+    ...list,
+    title: job,
+    content: [summary.element, section("Tasks", filters, list.content)],
+    async refresh() {
+      await Promise.all([list.refresh(), summary.refresh()]);
+    },
+  };
 }
 
 /** @type {(place: Place) => View} */

@@ -19,7 +19,7 @@ import {
   textBlock,
 } from "../dom.js";
 import { itemLink, withCommas } from "../ui/links.js";
-import { argumentsOf, callOf, isRounded } from "./call.js";
+import { argumentsOf, callOf, functionOf, isRounded } from "./call.js";
 import { fileTable, kMostFiles } from "./files.js";
 
 const kPreviewBytes = 4_096;
@@ -109,7 +109,14 @@ export async function readRequest(task) {
     "Request",
     make("div", { class: "panel" }, terms(task, settings)),
     block("Call", await exactCallOf(task)),
-    block("Arguments", argumentsOf(task)),
+    functionOf(task)
+      ? make(
+          "details",
+          {},
+          make("summary", {}, "Arguments"),
+          textBlock("Arguments", argumentsOf(task)),
+        )
+      : block("Arguments", argumentsOf(task)),
     block("Environment", pairsOf(task.env).join("\n")),
     await inputOf(task, settings.input_size),
     files && files.items.length > 0 && fileTable(task, files.items, true),

@@ -8,7 +8,7 @@ import { doubtMarks } from "../trust/doubt.js";
 import { levelColumn } from "../trust/levels.js";
 import { itemLink, programLink } from "../ui/links.js";
 import { ownerColumn } from "../ui/lists.js";
-import { clipped, commandOf } from "./call.js";
+import { clipped, commandOf, jobLink } from "./call.js";
 
 export const kUnfinished = ["pending", "running", "verifying"];
 export const kEnded = ["completed", "failed", "cancelled"];
@@ -79,7 +79,8 @@ export const programOf = (task) =>
 function particularsOf(work) {
   if (isSet(work)) return "set";
   const parameters = clipped(pairsOf(work.parameters).join(", "));
-  return [work.name && commandOf(work), work.name && parameters && "; ", parameters];
+  const parts = [work.name && commandOf(work), jobLink(work), parameters].filter(Boolean);
+  return parts.map((part, index) => [index > 0 && "; ", part]);
 }
 
 /**

@@ -35,6 +35,7 @@ import { repairButton } from "../trust/repair.js";
 import { dangerButton, inform } from "../ui/dialogs.js";
 import { address, goTo, itemLink, programName, viewLink, withCommas } from "../ui/links.js";
 import { redraw } from "../ui/redraw.js";
+import { functionOf, jobLink } from "./call.js";
 import { partialButton } from "./partial.js";
 import { readRequest } from "./request.js";
 import { growingLog, resultSections, savedLogSection } from "./result.js";
@@ -98,6 +99,7 @@ function summary(task, gasLimit) {
     ["Program", programOf(task)],
     ["Node", withCommas([...new Set(task.assigned_nodes)].map(nodeLink))],
     ["Set", task.set_id && itemLink("sets", task.set_id, `task ${task.set_index} of its set`)],
+    ["Job", jobLink(task)],
     ["Parameters", pairsOf(task.parameters).join(", ")],
     ["Segment", task.segments && `${segment + 1} of up to ${count(task.segments)}`],
     ["Progress of the run", task.run_progress],
@@ -369,11 +371,8 @@ export function openTask({ id, session, rename }) {
       ended = task;
       rereadAt = Date.now() + JSON.stringify(task).length / kRereadBytesPerMs;
     }
-    rename(
-      task.name
-        ? nameOf(task)
-        : `${task.program ?? (await programName(task.module_id))} ${nameOf(task)}`,
-    );
+    const runs = !task.name && (functionOf(task) || task.program || programName(task.module_id));
+    rename(runs ? `${await runs} ${nameOf(task)}` : nameOf(task));
     gasLimit ||= await readGasLimit(task);
     draw(task, await readExplanation(task));
     await drawDetails(task);

@@ -84,6 +84,9 @@ def test_a_call_submits_the_task_of_the_last_release(mesh, call, tmp_path, monke
     with users_folder(tmp_path) as load:
         task = eval(call, {**vars(load(STUDY)), "mesh": mesh, "remote": remote})
     assert task.id
-    submitted = json.dumps(json.loads(bodies[-1]), sort_keys=True)
+    body = json.loads(bodies[-1])
+    if not body.get("reuse"):
+        del body["tags"]  # They name the function and its job, and are no part of the computation.
+    submitted = json.dumps(body, sort_keys=True)
     task.cancel()
     assert sha256(submitted.encode()).hexdigest()[:12] == CALLS[call], submitted

@@ -112,6 +112,26 @@ def test_a_script_runs_in_cpython(page, client, tmp_path):
     assert page.save("Save loud.txt", tmp_path / "loud.txt").read_text() == "HELLO"
 
 
+def test_a_python_job_shows_its_function_its_progress_and_its_failures(page, server, client):
+    node = FakeNode(server, "runs-python", slots=8)
+    tags = {"vcp.function": "fit_curve", "vcp.job": "map 5c0e19a2b7d4"}
+    leases = [node.leased(client, tags=tags, argv=["-c", "our_source"]) for _ in range(3)]
+    ok(node.result(leases[0]))
+    ok(node.result(leases[1], status="exit_code", exit_code=1, log="Traceback\nKeyError: 'a'\n"))
+    page.open("tasks")
+    page.sees("fit_curve")
+    assert "our_source" not in page.text()
+    page.click(tags["vcp.job"])
+    page.sees("fit_curve: map 5c0e19a2b7d4", "h1")
+    page.sees("1 of 3, 1 failed")
+    page.sees("KeyError: 'a'")
+    ok(node.result(leases[2]))
+    page.sees("2 of 3, 1 failed")
+    page.click("fit_curve")
+    page.sees("Request")
+    assert page.text("h1").startswith("fit_curve ") and "our_source" not in page.text()
+
+
 def test_a_task_shows_what_was_entered_and_a_mistake_loses_nothing(page, wat):
     page.open("submit")
     page.fill("Files", wat(modules.echo()))

@@ -26,7 +26,7 @@ from ..tasks.result_folder import ResultFolder
 from ..tasks.saving import save_files
 from ..tasks.scratch import preferred
 from ..tasks.submission import Prepared, submission
-from ..tasks.task_group import TaskGroup
+from ..tasks.task_group import TaskGroup, new_label
 from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
 from .compared_calls import ComparedCalls, TaskComparison
@@ -38,6 +38,7 @@ from .printed import may_contain_text, show_text, split_output
 from .remote import SCRATCH_BYTES, Remote
 from .result_riders import EXCEPTIONS, FRAMING, PATHS, with_rider
 from .riders import refusals
+from .titles import title_of, with_title
 
 # Matches the last log line if serialization changed the result. The log is untrusted.
 CHANGES = re.compile(re.escape(guest.CHANGED) + r"([\w ,]{1,1000})\n\Z")
@@ -64,6 +65,8 @@ class Calls:
         self._has_warned_of_memory = False
         self.are_batches = False  # A batch returns its warnings and its exception in its result.
         self.group: TaskGroup | None = None  # the job to which `submit` adds its tasks
+        self.title = title_of(remote.function)
+        self._label = new_label("map") if is_shared else None  # of the job, unless it has a group
 
     @property
     def sent_classes(self) -> list[Any]:
@@ -174,6 +177,9 @@ class Calls:
     async def _submission(self, call: Call) -> tuple[Environment, dict[str, Any]]:
         remote = self.remote
         work, options = remote.work, self._options
+        if not remote.terms.is_reusable:
+            job = self.group.label if self.group else self._label
+            options = with_title(options, self.title, job)
         needs, version = options.get("requirements") or {}, remote.version
         found = await remote.envs.prepare(remote.packages, call.imports, needs, version)
         self.definition.check(call, found.provides, found.version)

@@ -22,6 +22,7 @@ from ..functions.reducing import Extended
 from ..functions.remote import is_reusable
 from ..functions.riders import returned_errors
 from ..functions.riders.batch import run as run_batch
+from ..functions.titles import title_of
 from ..tasks.answers import TaskInfo
 from ..tasks.files import repeatable
 from ..tasks.task_group import TaskGroup
@@ -97,7 +98,7 @@ class BatchSender:
     def take_snapshot(self, function: Any, rows: Rows, waits: bool) -> Calls | None:
         """Fixes the function of all batches as it is now. If that fails, each gets the error."""
         try:
-            series = self._new_series(_name_of(function))
+            series = self._new_series(function)
             self._snapshot = Snapshot(series.calls.definition, function, self._first, rows, waits)
             self._series[self._snapshot] = series
         except Exception as error:
@@ -171,11 +172,13 @@ class BatchSender:
         begin: Callable[[Layer], None] = lambda layer: None,
         suits: Callable[[Layer], bool] = lambda layer: True,
     ) -> Prepared:
-        if batch.name not in self._series:
-            self._series[batch.name] = self._new_series(batch.name)
+        function = batch.items[0][0]
+        key = batch.name if self._is_reusable else f"{batch.name} {title_of(function)}"
+        if key not in self._series:
+            self._series[key] = self._new_series(function)
         extend = functools.partial(self._extend, batch, [], suits)
         calls = Extended(self._first + batch.items, extend, begin)
-        return self._encode(self._series[batch.name], batch, calls, batch.generators)
+        return self._encode(self._series[key], batch, calls, batch.generators)
 
     def _with_reference(
         self, batch: Batch, snapshot: Snapshot, suits: Callable[[Layer], bool]
@@ -205,15 +208,16 @@ class BatchSender:
             replace_joblib(layer)
         layer.at_last(check)
 
-    def _new_series(self, name: str) -> CallSeries:
+    def _new_series(self, called: Any) -> CallSeries:
         """Returns calls that run batches. Messages name them after the user's function."""
         run = functools.partial(run_batch)
-        vars(run)["__name__"] = name
+        vars(run)["__name__"] = _name_of(called)
         function = self._remote(run)
         remote = function._remote
         remote.terms = dataclasses.replace(remote.terms, stores_large_values=True)
         series = CallSeries(function, self._group)
         series.calls.are_batches = True
+        series.calls.title = title_of(called)
         sent = series.calls.definition._context.returnable
         sent[returned_errors.TAG] = lambda described: recreate_value(described, [*sent.values()])
         return series

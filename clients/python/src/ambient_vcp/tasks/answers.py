@@ -21,6 +21,7 @@ from ..receipts.claims import Request
 from .logs import with_cut_shown
 from .retry_advice import CAUSES, Retries, advice_on_failure
 
+FUNCTION_TAG, JOB_TAG = "vcp.function", "vcp.job"  # The web page names and groups calls by these.
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 NEWER_SYNTAX = 'For newer syntax, use python_version="3.13"'
@@ -103,9 +104,9 @@ class TaskInfo(Row):
 
     @property
     def tags(self) -> dict[str, str]:
-        """The task's tags."""
+        """The task's tags, without those that this package gives to the calls of functions."""
         tags: dict[str, str] = self.data.get("tags", {})
-        return tags
+        return {key: it for key, it in tags.items() if key not in (FUNCTION_TAG, JOB_TAG)}
 
     @property
     def suspect(self) -> bool:

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from array import array
 from datetime import datetime, timedelta
 from typing import Any
@@ -32,6 +33,7 @@ class TaskGroup:
         """`unchecked` holds this group whenever it has results that no report has covered."""
         self._api = api
         self._name = name
+        self.label = new_label(name.removeprefix("the "))
         self._unchecked = unchecked
         self.has_futures = self.is_closed = False
         self._pending: set[asyncio.Future[Any]] = set()
@@ -122,6 +124,11 @@ class TaskGroup:
             query = {"ids": ",".join(ids[first : first + TOGETHER])}
             async for task in self._api.items("/tasks", query, None):
                 self._note(task)
+
+
+def new_label(kind: str) -> str:
+    """Returns the text that tells a job from all others, such as "map 5c0e19a2b7d4"."""
+    return f"{kind} {os.urandom(6).hex()}"
 
 
 def log_failed_check(subject: str, error: Exception) -> None:
