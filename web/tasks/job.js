@@ -24,7 +24,7 @@ const kOverlapMs = 2_000;
  */
 export const jobIn = (tag) => (tag?.startsWith(`${kJobTag}=`) ? tag.slice(kJobTag.length + 1) : "");
 
-/** @type {(place: Place, job: string) => {element: HTMLElement, refresh: () => Promise<void>}} */
+/** @type {(place: Place, job: string) => {element: HTMLElement, refresh: () => Promise<void>, follows: () => string[]}} */
 export function jobSummary(place, job) {
   const filter = { tag: `${kJobTag}=${job}` };
   const owner = place.query.get("owner");
@@ -42,9 +42,11 @@ export function jobSummary(place, job) {
   failures.hidden = true;
   /** @type {Map<string, Failed>} */
   let failed = new Map();
+  let isCounting = false;
 
   async function refresh() {
     const { counts, functions, failedIds, isComplete } = await census();
+    isCounting = !isComplete;
     const more = functions.length > kShownFunctions ? ", …" : "";
     const names = functions.slice(0, kShownFunctions).join(", ") + more;
     place.rename(names ? `${names}: ${job}` : job);
@@ -63,7 +65,11 @@ export function jobSummary(place, job) {
     table.show([...failed.values()], "");
     failures.hidden = failed.size === 0;
   }
-  return { element: make("div", {}, about, failures), refresh };
+  return {
+    element: make("div", {}, about, failures),
+    refresh,
+    follows: () => (isCounting ? ["tick"] : []),
+  };
 }
 
 /**
@@ -101,7 +107,10 @@ function makeCensus(filter) {
 
   return async () => {
     const page = await readTasks({ ...filter, ...bounds, cursor }, kReadPerRefresh);
-    if (!cursor && !bounds.updated_after) statuses.clear();
+    if (!cursor && !bounds.updated_after) {
+      statuses.clear();
+      isComplete = false;
+    }
     for (const task of page.items) {
       statuses.set(task.task_id, task.status);
       functions.add(functionOf(task));

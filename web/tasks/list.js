@@ -155,6 +155,9 @@ export function openTasks(place) {
     ...list,
     title: job,
     content: [summary.element, section("Tasks", filters, list.content)],
+    get follows() {
+      return [...list.follows, ...summary.follows()];
+    },
     async refresh() {
       await Promise.all([list.refresh(), summary.refresh()]);
     },

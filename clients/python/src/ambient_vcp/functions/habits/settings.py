@@ -58,6 +58,7 @@ HARMLESS = re.compile(
 )
 # A script makes these calls for its own work, or `_states` and the riders see their effects.
 OWN_WORK = re.compile(r"(random|sys|warnings)\.|numpy\.(?!set_printoptions)")
+ARRAY_TEXTS = ("str", "repr", "array2string", "array_str", "array_repr")
 # Other ways in which a function can make a setting itself.
 EQUIVALENTS = {
     "dps": ("prec", "workdps", "workprec"),
@@ -153,8 +154,8 @@ def _matters(change: Change, habits: Habits, packages: Collection[str]) -> bool:
             return False
     if change.in_script and package == "numpy" and change.is_call:
         # Most scripts set the format of arrays only for what they print.
-        if package not in packages or "print" in habits.names:
-            return False
+        is_printing = package not in packages or "print" in habits.names
+        return not is_printing and not habits.names.isdisjoint(ARRAY_TEXTS)
     if users:
         return habits.refers_to(users) or any(map(re.compile(users).fullmatch, habits.names))
     return package in packages or any(package in _dependencies(it) for it in packages)
