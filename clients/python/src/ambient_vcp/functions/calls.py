@@ -27,18 +27,18 @@ from ..tasks.saving import save_files
 from ..tasks.scratch import preferred
 from ..tasks.submission import Prepared, submission
 from ..tasks.task_group import TaskGroup, new_label
+from ..tasks.titles import title_of, with_title
 from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
 from .compared_calls import ComparedCalls, TaskComparison
 from .definition import Call
 from .environment import Environment
 from .habits.file_reports import FileReports
-from .lacks import lacks_in
+from .habits.lacks import lacks_in
 from .printed import may_contain_text, show_text, split_output
 from .remote import SCRATCH_BYTES, Remote
 from .result_riders import EXCEPTIONS, FRAMING, PATHS, with_rider
 from .riders import refusals
-from .titles import title_of, with_title
 
 # Matches the last log line if serialization changed the result. The log is untrusted.
 CHANGES = re.compile(re.escape(guest.CHANGED) + r"([\w ,]{1,1000})\n\Z")

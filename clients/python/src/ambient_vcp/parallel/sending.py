@@ -22,10 +22,10 @@ from ..functions.reducing import Extended
 from ..functions.remote import is_reusable
 from ..functions.riders import returned_errors
 from ..functions.riders.batch import run as run_batch
-from ..functions.titles import title_of
 from ..tasks.answers import TaskInfo
 from ..tasks.files import repeatable
 from ..tasks.task_group import TaskGroup
+from ..tasks.titles import title_of
 from .exceptions import recreate_value
 from .extras import Item, add_worker, replace_joblib
 from .snapshot import Rows, Snapshot

@@ -20,8 +20,8 @@ from ..receipts.checks.basics import entry
 from ..receipts.claims import Request
 from .logs import with_cut_shown
 from .retry_advice import CAUSES, Retries, advice_on_failure
+from .titles import FUNCTION_TAG, JOB_TAG
 
-FUNCTION_TAG, JOB_TAG = "vcp.function", "vcp.job"  # The web page names and groups calls by these.
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 NEWER_SYNTAX = 'For newer syntax, use python_version="3.13"'

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from ambient_vcp import Mesh, Pool
-from ambient_vcp.functions.titles import title_of
+from ambient_vcp.tasks.titles import title_of
 from harness.calls.joblib_package import import_joblib
 from harness.tools.interpreters import python_interpreter
 

@@ -15,7 +15,7 @@ import pytest
 
 from ambient_vcp import Mesh, MeshWarning, Pool, TaskFailed
 from ambient_vcp.functions.definition import Definition
-from ambient_vcp.functions.lacks import lacks_in
+from ambient_vcp.functions.habits.lacks import lacks_in
 from ambient_vcp.functions.layer import Terms
 from harness.calls.modules import users_folder
 from harness.tools.interpreters import python_interpreter

@@ -9,8 +9,8 @@ import struct
 import sys
 from collections.abc import Iterator
 
-from .habits.settings import is_plain_locale
-from .riders import refusals
+from ..riders import refusals
+from .settings import is_plain_locale
 
 LINE = re.compile(re.escape(refusals.LACKED) + r"(\w+) ([ -~]{0,80})\n")
 MAX_DETAILS = 10

@@ -10,8 +10,7 @@ import functools
 from collections.abc import Mapping
 from typing import Any
 
-from ..tasks.answers import FUNCTION_TAG, JOB_TAG
-
+FUNCTION_TAG, JOB_TAG = "vcp.function", "vcp.job"
 MAX_TAGS, MAX_VALUE_BYTES = 16, 128  # the coordinator's limits
 
 
