@@ -68,6 +68,8 @@ class FrozenProcess:
                 status = self._channel.recv(1)
             except TimeoutError:
                 raise NoOutcome(f"its local run took more than {seconds:.0f} s") from None
+        if not status and not self._end.alive:
+            raise NoOutcome("the program ended before its local run did")
         if status != b"\0":
             code = int.from_bytes(status, "big", signed=True)
             how = f" with signal {-code}" if code < 0 else f" with status {code}" if code else ""
