@@ -30,7 +30,7 @@ from ..tasks.task_group import TaskGroup, new_label
 from ..tasks.titles import title_of, with_title
 from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
-from .compared_calls import ComparedCalls, TaskComparison
+from .comparing.compared_calls import ComparedCalls, TaskComparison
 from .definition import Call
 from .environment import Environment
 from .habits.file_reports import FileReports

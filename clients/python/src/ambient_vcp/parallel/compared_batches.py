@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ..functions.calls import Calls
-from ..functions.compared_calls import ComparedCalls
+from ..functions.comparing.compared_calls import ComparedCalls
 from ..functions.comparing.comparer import Comparer
 from ..functions.comparing.comparison import Comparison, Ending, in_background
 from ..functions.reducing import Result

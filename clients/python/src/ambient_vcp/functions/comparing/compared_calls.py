@@ -7,28 +7,35 @@ import asyncio
 import dataclasses
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, Protocol
 
-from ..many.items import shown
-from ..tasks.answers import Answer, TaskFailed, TaskInfo
-from ..tasks.files import listed
-from .comparing.comparer import Comparer
-from .comparing.comparison import Comparison, Ending, Subject, in_background
-from .comparing.local_run import LocalRun
-from .definition import Call, Definition
-from .printed import OUR_LINES, split_output
-from .remote import Remote
-from .sender import Sender
+from ...many.items import shown
+from ...tasks.answers import Answer, TaskFailed, TaskInfo
+from ...tasks.files import listed
+from ..definition import Call, Definition
+from ..printed import OUR_LINES, split_output
+from ..sender import Sender
+from .comparer import Comparer
+from .comparison import Comparison, Ending, Subject, in_background
+from .local_run import LocalRun
 
 TRACEBACK = re.compile(r"^(?:  \+ Exception Group )?Traceback \(most recent call last\):$", re.M)
 EXCEPTION = re.compile(r"^(?:  \| )?(?:[\w<>]{1,200}\.){0,20}(\w{1,200})(?:: |$)", re.M)
+
+
+class Options(Protocol):
+    """The parts of a `Remote` that a local run follows. That class depends on this folder."""
+
+    exact: bool
+    time_limit: int
+    options: dict[str, Any]
 
 
 class ComparedCalls:
     """`shared` is what a map has fixed for all its calls, if it sends them later."""
 
     def __init__(
-        self, comparer: Comparer, remote: Remote, definition: Definition, shared: Any = None
+        self, comparer: Comparer, remote: Options, definition: Definition, shared: Any = None
     ) -> None:
         self._comparer = comparer
         self._remote = remote

@@ -13,7 +13,7 @@ from decimal import Decimal
 
 import pytest
 
-from ambient_vcp.functions.compared_calls import raised_in
+from ambient_vcp.functions.comparing.compared_calls import raised_in
 from ambient_vcp.functions.comparing.comparer import Comparer
 from ambient_vcp.functions.comparing.differences import Tolerance, first_difference
 from harness.calls.frames import example_frames, native_packages
