@@ -16,7 +16,7 @@ QUICK = ["SECURITY.md", "examples/README.md", "docs/operating/load-tests.md",
               "browsers clusters installing machine-code security sharing witnesses"),
          *_in("docs/reference",
               """errors exec export-folders limits proof-formats python-checks python-compare
-                 python-interpreter python-pools receipts rest sandbox segments""")]
+                 python-interpreter python-pools receipts rest sandbox segments threads""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",
@@ -37,4 +37,5 @@ GENERATED = _in("docs/reference", "vcp vcp-load vcp-node vcpd")
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """
     aggregation architecture browser checkpoints contributing dependencies groth16 inference
-    performance placement python-calls sandbox secure-aggregation storage toolchain verification""")
+    performance placement python-calls sandbox secure-aggregation storage threads toolchain
+    verification""")
