@@ -70,12 +70,12 @@ def add_pauses(module: Module) -> None:
     push, pop = module.named("__vcp_push_frame"), module.named("__vcp_pop_frame")
     helpers = push, pop, module.named("__vcp_refuse_pause")
     pause, enter = module.named("__vcp_pause"), module.named("__vcp_enter_thread")
-    excluded = graph.never_pausing()
+    likely = graph.likely_pausing()
     first = len(module.function_types)
-    in_place = first + len(graph.pausing(excluded)) >= MAX_FUNCTIONS
+    in_place = first + len(likely) >= MAX_FUNCTIONS
     in_place |= sum(map(len, module.bodies.values())) > MAX_CODE_BYTES
-    # A caller that cannot pause would run on after its callee has, so nothing is excluded then.
-    chosen = sorted(graph.pausing(set() if in_place else excluded))
+    # A caller that cannot pause would run on after its callee has, so none is left out then.
+    chosen = sorted(graph.pausing() if in_place else likely)
     copies = {one: one if in_place else first + at for at, one in enumerate(chosen)}
     offset = 0 if in_place else max(module.table) + 1
     runtime = Runtime(module, Effects(module), copies, offset, switching, *helpers, *converters)

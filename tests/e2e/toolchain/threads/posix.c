@@ -180,6 +180,9 @@ static void* sort_slowly(void* number) {
 
 static void* post_late(void* unused) { return usleep(100), sem_post(&semaphore), NULL; }
 static void* print_last(void* unused) { return usleep(1000), puts("The last thread ends."), NULL; }
+static void* exit_before_abort(void* unused) {
+  usleep(1), puts("It ends."), pthread_exit(0), abort();
+}
 static void* wait_forever(void* unused) { return sem_wait(&semaphore), NULL; }
 static int add_in_c11(void* amount) {
   return thrd_yield(), thrd_sleep(&(struct timespec){0, 9}, NULL), (long)amount;
@@ -211,6 +214,7 @@ int main(int count, char** arguments) {
   SCENE("callback") SHOW(run_team(sort_slowly, 3));
   SCENE("leaf") start(raise_flag_later, 0), SHOW(run_team(call_leaf, 2));
   SCENE("left waiting") start(wait_forever, 0), usleep(1000), puts("The main thread ends.");
+  SCENE("unreached abort") run_team(exit_before_abort, 2);
   SCENE("main exits") start(print_last, 0), pthread_exit(NULL);
   SCENE("timeouts") {
     pthread_mutex_lock(&lock);
