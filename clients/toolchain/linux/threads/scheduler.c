@@ -23,6 +23,9 @@ enum {
 // Before all threads take turns, one counts as spinning after this many turns, or this long.
 #define PATIENCE_TURNS 16384
 #define PATIENCE_NS UINT64_C(30000000000)
+// A running clock can be this much faster than a real one. Until a wait has taken that many times
+// its limit, the work that it waits for might natively have ended in time.
+#define CLOCK_SPEEDUP 32
 
 static Thread* const main_thread = &__vcp_main_thread;
 static Link unstarted, ready, sleepers, waiters[BUCKETS];
@@ -53,6 +56,13 @@ static uint32_t draw_below(uint32_t limit) {
   static uint32_t state;
   state = state * 1664525 + 1013904223;
   return (state >> 16) % limit;
+}
+
+/// The usual clock advances only by a microsecond at each reading, which must not be wasted.
+static bool is_clock_running(void) {
+  static uint64_t step;
+  if (step == 0) step = -__vcp_now(), step += __vcp_now();
+  return step > 1000;
 }
 
 static void begin_turns(void) {
@@ -157,6 +167,7 @@ bool __vcp_wait(const volatile void* address, uint64_t deadline) {
   self->deadline = deadline;
   if (address) insert_before(bucket_of(address), &self->place);
   if (deadline != NEVER) {
+    if (!takes_turns && is_clock_running()) self->asleep_since = __vcp_now();
     Link* later = &sleepers;
     while (!is_empty(later) && later->previous != &sleepers &&
            THREAD_OF(later->previous, timer)->deadline > deadline) {
@@ -182,18 +193,18 @@ static void pass_turn(void) {
   if (!give_way()) take_out(place);
 }
 
-/// The usual clock advances by a microsecond when it is read, so looking at it would make time
-/// pass.
-static bool is_clock_running(void) {
-  static uint64_t step;
-  if (step == 0) step = -__vcp_now(), step += __vcp_now();
-  return step > 1000;
-}
-
 static bool is_spinning(Thread* thread) {
   const uint64_t time = is_clock_running() ? __vcp_now() : 0;
   if (thread->idle_turns++ == 0) thread->idle_since = time;
   return thread->idle_turns >= PATIENCE_TURNS || time - thread->idle_since >= PATIENCE_NS;
+}
+
+/// A sleeper may be about to tell the running thread that its time is up.
+static bool is_sleeper_due(void) {
+  if (is_empty(&sleepers) || !is_clock_running()) return false;
+  const Thread* const first = THREAD_OF(sleepers.next, timer);
+  const uint64_t time = __vcp_now(), since = first->asleep_since;
+  return first->deadline <= (takes_turns ? time : since + (time - since) / CLOCK_SPEEDUP);
 }
 
 static void end_turn(void) {
@@ -212,11 +223,11 @@ __attribute__((used)) int __vcp_polls_before_spin(void) {
 __attribute__((used)) void __vcp_spin(void) {
   static unsigned looks;
   if (!has_other_threads()) return;
-  // A sleeper may be about to tell this thread that its time is up.
-  const bool is_sleeper_due = !is_empty(&sleepers) && is_clock_running() &&
-                              THREAD_OF(sleepers.next, timer)->deadline <= __vcp_now();
-  if (is_sleeper_due) begin_turns();
-  if (!is_sleeper_due && ++looks % LOOKS_IN_A_TURN != 0) return;
+  if (is_sleeper_due()) {
+    begin_turns();
+  } else if (++looks % LOOKS_IN_A_TURN != 0) {
+    return;
+  }
   end_turn();
   __vcp_deliver_signals();
 }

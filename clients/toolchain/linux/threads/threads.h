@@ -31,7 +31,7 @@ typedef struct Thread {
   // The rest belongs to the scheduler.
   Link place, timer;  ///< The first is among the ready or the waiting, the second among sleepers.
   const volatile void* address;
-  uint64_t deadline;
+  uint64_t asleep_since, deadline;
   bool is_waiting, has_timed_out, has_started, has_ended;
   int idle_turns;
   uint64_t idle_since;

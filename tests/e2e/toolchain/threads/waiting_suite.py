@@ -62,7 +62,16 @@ def test_a_sleeper_stops_a_worker_that_seldom_looks() -> None:
           printf("%ld", join(worker));
         }}"""
     succeed(VCP_BUILD, "cc", "-O2", written("a.c", source))
-    assert 0 < int(succeed("vcp", "run", "a.out", "--running-clock", "--gas=1e9")) < 100
+    assert 0 < int(succeed("vcp", "run", "a.out", "--running-clock", "--gas=1e10")) < 2000
+
+
+def test_a_sleep_that_natively_suffices_for_a_worker_still_does() -> None:
+    source = f"""#include <unistd.h>\n#include "{HERE}/scenes.h"
+        static volatile long count;
+        static void* work(void* unused) {{ while (count < 5000000) ++count; }}
+        int main() {{ start(work, 0); usleep(30000); SHOW(count); }}"""
+    succeed(VCP_BUILD, "cc", "-w", "-O2", written("a.c", source))
+    assert succeed("vcp", "run", "a.out", "--running-clock") == "count = 5000000\n"
 
 
 def test_the_summary_says_why_configure_found_no_threads() -> None:
