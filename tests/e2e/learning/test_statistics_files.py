@@ -172,3 +172,12 @@ def test_a_thousands_mark_counts_only_between_groups(path, read, thousands, deci
     ages = [age for age, _ in read(separator=";", decimal=decimal, thousands=thousands)]
     assert ages[:4] == [854, 1721, -1234567.5, 1721.5]
     assert [type(age) for age in ages[4:]] == [str] * 4
+
+
+@pytest.mark.parametrize(("cell", "reason"), [("3.200", "thousands marks"), ("old", "has text")])
+def test_thousands_marks_are_not_reported_as_text(load, path, cell, reason):
+    files, tables = (load(f"ambient_vcp.fl.statistics.{it}") for it in ("csv_files", "tables"))
+    path.write_text(f"age;town\n3.100;None\n1,5;None\n;None\n{cell};None\n")
+    table = files.CsvFile(path, files.Format(";", ",")).table(COLUMNS)
+    obstacle = tables.read_strictly(table, "age", COLUMNS["age"])
+    assert reason in tables.describe_obstacle(obstacle, table, "age")

@@ -13,7 +13,7 @@ from ..learner import Learner, Terms, Weights
 from .csv_files import Format, csv_file
 from .policy import Policy
 from .question import Question
-from .tables import Table, check_repeated_rows
+from .tables import Table, check_repeated_rows, describe_obstacle
 from .tally import Obstacle, encode_obstacle
 
 Sums = dict[str, list[int]]  # by tensor
@@ -110,7 +110,7 @@ def _sums(table: Table, policy: Policy, question: Question, is_secure: bool) -> 
         tensors = question.tensors(name)
         if isinstance(tallies, Obstacle):
             asked = " by ".join(map(repr, [name, *question.by]))
-            reason = tallies.value
+            reason = describe_obstacle(tallies, table, name)
             if tallies is Obstacle.OTHER_BINS:
                 wanted = {name: bins, **question.by}
                 offered = {each: policy.columns.get(each) for each in wanted}

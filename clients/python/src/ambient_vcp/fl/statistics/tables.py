@@ -5,6 +5,7 @@ number, and for a category its position."""
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Callable, Iterator, Sized
 from contextlib import suppress
 from difflib import get_close_matches
@@ -21,6 +22,7 @@ from .tally import LARGEST_VALUE, Bins, Obstacle, are_categories
 
 Table = Any  # a pandas DataFrame, or a dict of columns by name
 MANY_MISSING = 0.1  # A larger share of missing values is pointed out.
+GROUPED = re.compile(r"[-+\u2212]?[1-9]\d{0,2}(?:[.,'\u2019\s]\d{3})+(?:[.,]\d*)?")
 
 
 def read_strictly(table: Table, name: str, bins: Bins) -> Array | Obstacle:
@@ -55,8 +57,22 @@ def read_privately(table: Table, name: str, bins: Bins) -> Array:
     _check_categories(name, values, bins)
     if obstacle := _obstacle_in(table[name], values):
         count = (numpy.abs(values) >= LARGEST_VALUE).sum()
-        warn(f"{count} values of the column {name!r} count as missing: {obstacle.value}")
+        reason = describe_obstacle(obstacle, table, name)
+        warn(f"{count} values of the column {name!r} count as missing: {reason}")
     return values
+
+
+def describe_obstacle(obstacle: Obstacle, table: Table, name: str) -> str:
+    """Explains an obstacle to the site, which may learn more than the job's owner does."""
+    if obstacle is Obstacle.TEXT:
+        cells = (it for it in cells_of(table[name]) if isinstance(it, str) and not is_missing(it))
+        texts = [it for it in cells if number_in(it) is None]
+        if texts and all(map(GROUPED.fullmatch, texts)):
+            return (
+                "its numbers seem to have thousands marks; remove them, or state a CSV file's "
+                "marks with thousands= and decimal="
+            )
+    return obstacle.value
 
 
 def values_of(column: Any, name: str, bins: Bins) -> Array:
