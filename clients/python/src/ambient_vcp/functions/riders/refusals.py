@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Notices when a call asks for something that it cannot have on a node: a process, thread, signal
 or system module, the script's arguments, a standard output of its own, words of 64 bits, a date
-format or a locale. Reports that in the log if the call returns a result all the same."""
+format or a locale. Reports that in the log if the call returns a result all the same.
+
+A call gets only the statements that its watchers name. So each statement at the top level must be
+an import, an undecorated function or an assignment to one name."""
 
 import os
 import sys
