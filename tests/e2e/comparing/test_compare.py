@@ -328,6 +328,55 @@ def test_a_pool_runs_its_initializer_and_compares_calls_that_are_sent_again(mesh
         pool.starmap(changing, [(1, 1), (1, 1), (1, 2)], 3)
 
 
+def test_a_call_may_depend_on_the_earlier_ones_of_its_batch(mesh):
+    def draw(there, here):
+        return random.random(), either(there, here)
+
+    def count(limit):
+        global OFFSET  # noqa: PLW0603
+        OFFSET += 1
+        return 1 // (limit - OFFSET)
+
+    pool, expected = Pool(1, random.seed, [5], mesh=mesh, compare=6), random.Random(5)
+    assert pool.starmap(draw, [(1, 1)] * 3, 3) == [(expected.random(), 1) for _ in range(3)]
+    with pytest.raises(ResultsDiffer, match=r"result\[1\] is 1 on a node and 2 here"):
+        pool.starmap(draw, [(1, 1), (1, 1), (1, 2)], 3)
+    assert pool.map(count, [0, 3, 2], 3) == [-1, 1, -1]
+    with pytest.raises(ZeroDivisionError):
+        pool.map(count, [3] * 3, 3)
+
+
+@pytest.mark.parametrize("way", ["call", "pool.apply"])
+def test_a_local_run_has_the_whole_recursion_limit(mesh, way):
+    def descend(n):
+        return descend(n - 1) if n else sys.getrecursionlimit()
+
+    assert WAYS[way](mesh, descend, [(980,)], compare=1) == [1000]
+
+
+@pytest.mark.parametrize("kind", ["executor", "pool"])
+def test_calls_after_a_difference_get_a_warning(mesh, kind):
+    executor, pool = mesh.executor(compare=1), Pool(mesh=mesh, compare=1)
+    call = pool.apply if kind == "pool" else lambda f, row: executor.submit(f, *row).result()
+    with pytest.raises(ResultsDiffer):
+        call(either, (1, 2))
+    with pytest.warns(MeshWarning, match="either has differed from a local run"):
+        assert call(either, (1, 2)) == 1
+
+
+def test_calls_that_were_sent_before_the_verdict_get_a_warning(mesh):
+    with pytest.warns(MeshWarning, match="has differed"), pytest.raises(ResultsDiffer):
+        Pool(mesh=mesh, compare=1).starmap(either, [(1, 2)] * 2, 2)
+
+
+@pytest.mark.parametrize("way", ["call", "map", "executor.map"])
+def test_a_refused_submission_leaves_no_fork(mesh, way):
+    with pytest.raises(ambient_vcp.ApiError) as raised:  # This keeps the call from being collected.
+        WAYS[way](mesh, either, [(1, 1)] * 2, compare=2, unknown_option=1)
+    assert "unknown_option" in str(raised.value)
+    assert not frozen_process._ALIVE
+
+
 def test_ending_a_pool_ends_its_local_runs_and_delivers_nothing(mesh, tmp_path):
     def endless(path):
         if is_here():

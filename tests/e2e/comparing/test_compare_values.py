@@ -9,10 +9,12 @@ import functools
 import importlib
 import math
 import random
+import warnings
 from decimal import Decimal
 
 import pytest
 
+from ambient_vcp import MeshWarning
 from ambient_vcp.functions.comparing.compared_calls import raised_in
 from ambient_vcp.functions.comparing.comparer import Comparer
 from ambient_vcp.functions.comparing.differences import Tolerance, first_difference
@@ -136,3 +138,20 @@ def test_calls_are_counted_by_the_code_that_they_run():
         functions = [lambda: 1, lambda: 2, abs, len, decorated(abs), decorated(len),
                      functools.partial(map, abs), functools.partial(map, len), Pair(1, 2)._asdict]
         assert [*map(comparer.selects, functions)] == [is_first] * len(functions)
+
+
+def test_the_order_of_keys_counts_only_in_an_ordered_dict():
+    first, second = map(collections.OrderedDict.fromkeys, ("ab", "ba"))
+    assert found(first, second) == "list(result)[0]: 'a', 'b'"
+    assert found(dict(first), dict(second)) is found(first, first.copy()) is None
+
+
+def test_a_tolerance_without_compare_gets_a_warning():
+    for mesh, options in (Comparer(), {"compare_tolerance": 0.1}), (Comparer(0, 0.1), {}):
+        with pytest.warns(MeshWarning, match="compare_tolerance has no effect"):
+            mesh.overridden_by(options)
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        assert Comparer(0, 0.1).overridden_by({"compare": 1}).tolerance.relative == 0.1
+        assert Comparer(1).overridden_by({"compare_tolerance": 0.1}).count == 1
+        assert Comparer().overridden_by({"compare": 0, "compare_tolerance": 0.1}).count == 0

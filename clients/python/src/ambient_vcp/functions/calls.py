@@ -59,6 +59,8 @@ class Calls:
         if remote.comparer.wants(remote.function):
             shared = (remote.function, {**keywords}) if is_shared else None
             self._compared = ComparedCalls(remote.comparer, remote, self.definition, shared)
+        else:
+            remote.comparer.selects(remote.function)  # This warns if an earlier call has differed.
         self._submissions: dict[object, tuple[Environment, dict[str, Any]]] = {}
         self._reports = FileReports(self.definition.name, self.definition.hidden_folders)
         self._warnings = NodeWarnings(self.definition.name)
@@ -136,8 +138,14 @@ class Calls:
     async def submit(self, batch: Iterable[tuple[Call, bytes]]) -> list[AsyncTask[Any]]:
         """Submits prepared calls together."""
         batch = list(batch)
-        prepared, checks = await self.finish(batch), [call.check for call, _ in batch]
-        return await self.remote.work.submit(prepared, self.result, self.repair, self.group, checks)
+        work, checks = self.remote.work, [call.check for call, _ in batch]
+        try:
+            prepared = await self.finish(batch)
+            return await work.submit(prepared, self.result, self.repair, self.group, checks)
+        except Exception:
+            for check in filter(None, checks):
+                check.close()
+            raise
 
     def repair(self, ended: TaskInfo, body: dict[str, Any]) -> dict[str, Any] | None:
         """Returns the submission that replaces a call which could not return its result."""

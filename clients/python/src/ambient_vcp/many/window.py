@@ -136,6 +136,7 @@ class Window(Generic[T]):
         await self._group.abandon()
 
     async def _send(self) -> None:
+        batch = []
         try:
             while self._unsent and self._error is None and not self._is_cancelled:
                 batch = [self._unsent.popleft() for _ in range(min(len(self._unsent), BATCH))]
@@ -148,6 +149,9 @@ class Window(Generic[T]):
                 for task in tasks:
                     task.add_done_callback(self._progress.count)
         except Exception as error:
+            for submission, _ in (*batch, *self._unsent):
+                if check := getattr(submission, "check", None):
+                    check.close()
             if isinstance(error, ApiError) and error.index is not None:
                 place = len(self._tasks) + error.index
                 name_item(error, self._taken + place, self._values[place])

@@ -16,7 +16,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from ..base.errors import ApiError, warn
+from ..base.errors import ApiError, MeshWarning, warn
 from ..blocking import Mesh
 from ..calls.decoding import expect
 from ..functions.habits.random_generators import SentGenerators
@@ -107,7 +107,10 @@ class Batches:
             if has_several and isinstance(sent, (ApiError, ValueError)):  # It may be too large.
                 return self._submit_each(batch, 0, attempt(list), comparisons)
             return failed(sent)
-        started = self.compared.start(sent) if comparisons is None else comparisons
+        try:
+            started = self.compared.start(sent) if comparisons is None else comparisons
+        except MeshWarning as error:  # The program has turned warnings into errors.
+            return failed(error)
         if has_several and self._timeouts is not None:
             self._loop.call_soon(functools.partial(self._timeouts.watch, sent.task._task))
         future = Future()

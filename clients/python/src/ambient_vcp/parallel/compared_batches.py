@@ -15,6 +15,7 @@ from ..functions.comparing.comparison import Comparison, Ending, in_background
 from ..functions.reducing import Result
 from ..tasks.answers import TaskFailed
 from .exceptions import NodeTraceback
+from .extras import Item
 from .sending import Sent
 
 Comparisons = Sequence[Comparison | None]  # one entry for each call of a batch
@@ -41,11 +42,15 @@ class ComparedBatches:
             return ()
         remote, definition = sent.calls.remote, sent.calls.definition
         calls = self._of_map or ComparedCalls(self._comparer, remote, definition)
-        comparisons = [
-            calls.start(sent.call, item, functools.partial(_run, *self._initializer, item[0]))
-            for item in sent.batch.items
-        ]
-        self._started.update(filter(None, comparisons))
+        comparisons: list[Comparison | None] = []
+        earlier: list[Item] = []  # Only calls that the user lets run here may be replayed.
+        for item in sent.batch.items:
+            run = functools.partial(_run, *self._initializer, [], item[0])
+            replay = functools.partial(_run, *self._initializer, earlier, item[0])
+            comparisons.append(comparison := calls.start(sent.call, item, run, replay))
+            if comparison is not None:
+                self._started.add(comparison)
+                earlier = [*earlier, item]
         return comparisons if any(comparisons) else ()
 
     def cancel(self) -> None:
@@ -64,9 +69,9 @@ def compare(
             if error is not None:
                 _compare_error(sent, comparisons, error)
                 raise error
-            for comparison, result in zip(comparisons, results, strict=True):
+            for at, (comparison, result) in enumerate(zip(comparisons, results, strict=True)):
                 if comparison is not None:
-                    comparison.check(sent.completed, Ending(result))
+                    comparison.check(sent.completed, Ending(result), follows_others=at > 0)
                     if comparison.is_closed:  # Its loop was cancelled before the verdict.
                         raise concurrent.futures.CancelledError
             return results
@@ -87,19 +92,27 @@ def _compare_error(sent: Sent, comparisons: Comparisons, error: Exception) -> No
     # The error itself has the nearest class that is safe to create here.
     _, name = sent.task.result()[1]["classes"][0]
     there = Ending(None, str(name).rpartition(".")[2], error)
-    for comparison in comparisons:
+    for at, comparison in enumerate(comparisons):
         if comparison is None or (here := comparison.local(sent.completed)) is None:
             return  # This call may be the one.
         if here.raised or comparison is comparisons[-1]:
-            comparison.check(sent.completed, there)
+            comparison.check(sent.completed, there, follows_others=at > 0)
             return
 
 
 def _run(
-    initializer: Any, initargs: list[Any], function: Any, /, *args: Any, **keywords: Any
+    initializer: Any,
+    initargs: list[Any],
+    earlier: list[Item],
+    function: Any,
+    /,
+    *args: Any,
+    **keywords: Any,
 ) -> Any:
     if initializer is not None:
         initializer(*initargs)
+    for other, its_args, its_keywords in earlier:
+        _run(None, [], [], other, *its_args, **its_keywords)
     # `sklearn_calls.portable` has left these for a node to create.
     if isinstance(filters := getattr(function, "warning_filters", None), Result):
         function.warning_filters = filters.recipe[0](*filters.recipe[1])

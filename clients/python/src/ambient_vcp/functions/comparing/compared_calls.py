@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import functools
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Protocol
@@ -48,9 +49,11 @@ class ComparedCalls:
         call: Call,
         item: tuple[Any, Sequence[Any], Mapping[str, Any]],
         run: Callable[..., Any] | None = None,
+        replay: Callable[..., Any] | None = None,
     ) -> Comparison | None:
         """Freezes a call that has just been encoded, if it is among its function's first. `item`
-        has the function and its arguments, and `run` may take the function's place."""
+        has the function and its arguments, and `run` may take the function's place. `replay` is
+        as for LocalRun."""
         function, args, keywords = item
         if not self._comparer.selects(function):
             return None
@@ -59,9 +62,11 @@ class ComparedCalls:
         named = (f"{key}={shown([value])}" for key, value in keywords.items())
         arguments = ", ".join(filter(None, [shown(args), *named]))
         tolerance = self._comparer.tolerance
-        subject = Subject(name, arguments, definition.result, remote.time_limit, tolerance)
+        note = functools.partial(self._comparer.note_difference, function, name)
+        subject = Subject(name, arguments, definition.result, remote.time_limit, tolerance, note)
         returnable, env = definition._context.returnable, remote.options.get("env") or {}
-        local = LocalRun(run or function, ([*args], {**keywords}), returnable, remote.exact, env)
+        given = [*args], {**keywords}
+        local = LocalRun(run or function, given, returnable, remote.exact, env, replay)
         return Comparison(subject, local, self._files(call), self._why_not)
 
     def _files(self, call: Call) -> Iterator[Any]:

@@ -15,7 +15,7 @@ from ...many.items import shown
 from ...tasks.answers import TaskInfo
 from .differences import Difference, Tolerance, first_difference
 from .frozen_process import FrozenProcess, NoOutcome
-from .local_run import LocalRun, read_outcome
+from .local_run import REPLAY, LocalRun, read_outcome
 from .workspace import copy_files
 
 # Native code is faster than the sandbox, so a local run that needs more has probably got stuck.
@@ -54,6 +54,7 @@ class Subject:
     decode: Callable[[bytes], Any]
     time_limit: float
     tolerance: Tolerance
+    note_difference: Callable[[str], None]  # It gets the id of the task.
 
 
 class Comparison:
@@ -67,7 +68,7 @@ class Comparison:
         self._process: FrozenProcess | None = None
         self._obstacle = ""
         self._first: Ending | None = None
-        self._used_generator = False
+        self._used_generator = self._replays = False
         self.is_closed = False
         try:
             self._process = FrozenProcess(run)
@@ -82,15 +83,20 @@ class Comparison:
         self._first = first = self._first or self._run(task)
         return first
 
-    def check(self, task: TaskInfo, there: Ending) -> None:
-        """Raises ResultsDiffer, or warns if there is no verdict. This blocks."""
+    def check(self, task: TaskInfo, there: Ending, follows_others: bool = False) -> None:
+        """Raises ResultsDiffer, or warns if there is no verdict. `follows_others` says that the
+        task ran other calls first. This blocks."""
         try:
-            self._check(task, there)
+            self._check(task, there, follows_others)
         except RecursionError:
             self.skip("its result is nested too deeply")
 
-    def _check(self, task: TaskInfo, there: Ending) -> None:
+    def _check(self, task: TaskInfo, there: Ending, follows_others: bool) -> None:
         here = self.local(task)
+        # The earlier calls may have left state. They have side effects, so they run only now.
+        if follows_others and here is not None and self._difference(there, here):
+            self._replays = True
+            here = self._run(task)
         if here is None or (difference := self._difference(there, here)) is None:
             return
         if here.excuse:
@@ -108,6 +114,7 @@ class Comparison:
                 return
             if not self._used_generator or time.monotonic() > deadline:
                 break
+        self._subject.note_difference(task.id)
         raise ResultsDiffer(self._message(difference, task)) from here.cause or there.cause
 
     def skip(self, reason: str) -> None:
@@ -124,6 +131,8 @@ class Comparison:
         if self._process is not None and not self._obstacle:
             taken = (task.data.get("result") or {}).get("execution_time_ms", 0) / 1000
             try:
+                if self._replays:
+                    (self._process.folder / REPLAY).touch()
                 self._process.run(
                     min(BASE_SECONDS + TIMES_THE_NODE * taken, self._subject.time_limit)
                 )

@@ -12,7 +12,7 @@ import math
 import numbers
 import os
 import sys
-from collections import deque
+from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -112,6 +112,9 @@ class _Walk:
             yield from self._sets(place, a, b)
         elif isinstance(a, dict):
             yield from self._members(place, "[{}]", dict(dict.items(a)), dict(dict.items(b)))
+            if isinstance(a, OrderedDict):
+                keys = ([*OrderedDict.__iter__(it)] for it in (a, b))
+                yield from self._items(f"list({place})", *keys)
         elif isinstance(a, (list, tuple, deque)):
             base: Any = next(it for it in (list, tuple, deque) if isinstance(a, it))
             yield from self._items(place, [*base.__iter__(a)], [*base.__iter__(b)])

@@ -22,7 +22,9 @@ from ..riders import paths, returned_errors, science
 from ..sending_science import TABLES
 from . import workspace
 
+MAX_RECURSION_LIMIT = 2**31 - 1
 OUTCOME = "outcome"  # the file in which a run leaves it
+REPLAY = "replay"  # If this file exists, a run begins with the earlier calls of its batch.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -39,13 +41,15 @@ class Outcome:
 @dataclasses.dataclass(frozen=True)
 class LocalRun:
     """`call` gets `arguments`, a list of the positional ones and a dictionary of the others.
-    `returnable` is that of the call's definition."""
+    `returnable` is that of the call's definition. `replay` is like `call`, but first makes the
+    earlier calls of its batch."""
 
     call: Callable[..., Any]
     arguments: tuple[list[Any], dict[str, Any]]
     returnable: Mapping[str, Any]
     exact: bool
     env: Mapping[str, str]
+    replay: Callable[..., Any] | None
 
     def __call__(self, folder: Path) -> None:
         workspace.enter(folder)
@@ -62,8 +66,10 @@ class LocalRun:
     def _outcome(self, folder: Path) -> Outcome:
         has_drawn = _seed_generators()
         has_returned = False
+        call = self.replay if self.replay and (folder / REPLAY).exists() else self.call
+        _discount_own_frames()
         try:
-            result = self.call(*self.arguments[0], **self.arguments[1])
+            result = call(*self.arguments[0], **self.arguments[1])
             has_returned = True
             return Outcome(self._encoded(result), used_generator=has_drawn())
         except BaseException as error:  # On a node, sys.exit is an exception like any other.
@@ -107,6 +113,17 @@ def _stay_in_this_process() -> None:
         configure(backend="sequential")
     if limit := getattr(sys.modules.get("threadpoolctl"), "threadpool_limits", None):
         limit(1)
+
+
+def _discount_own_frames() -> None:
+    """Keeps the frames that led to the fork from counting against the call's recursion limit."""
+    depth = sum(1 for _ in traceback.walk_stack(sys._getframe()))
+    get_limit, set_limit = sys.getrecursionlimit, sys.setrecursionlimit
+    vars(sys).update(
+        getrecursionlimit=lambda: get_limit() - depth,
+        setrecursionlimit=lambda limit: set_limit(min(limit + depth, MAX_RECURSION_LIMIT)),
+    )
+    sys.setrecursionlimit(get_limit())
 
 
 def _seed_generators() -> Callable[[], bool]:
