@@ -25,7 +25,7 @@ pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
 Load = Callable[..., Any]
 HEAD = """
 import array, calendar, collections, copy, importlib, inspect, locale, os, pickle, random, struct
-import ipaddress, sys, time
+import hashlib, io, ipaddress, sys, time
 from datetime import date, datetime
 from fractions import Fraction
 from struct import Struct, unpack
@@ -62,6 +62,8 @@ def load(tmp_path: Path) -> Iterator[Load]:
     ("return Struct('P').size", None, "native type 'P'"),
     ("return len(array.array('l', x))", bytes(8), "native type 'l'"),
     ("return array.array('L', [1]).tobytes()", None, "native type 'L'"),
+    ("return hashlib.md5(array.array('l', x)).hexdigest()", [1, 2], "native type 'l'"),
+    ("a = array.array('l', x); return io.BytesIO().write(a)", [1, 2], "native type 'l'"),
     ("return len(memoryview(x).cast('l'))", bytes(8), "native type 'l'"),
     ("return hash(x)", 0.1, "hash of a float"),
     ("return hash(x) % 7", 2**31 - 1, "hash of a float"),
@@ -86,6 +88,7 @@ def test_what_a_call_lacked_gets_a_warning(
 @pytest.mark.parametrize("body, argument", [
     ("return [struct.calcsize(it) for it in x]", ["<l", "=L", "!l", "q", "4i", ""]),
     ("return sum(array.array('l', x))", [1, 2]),
+    ("a = array.array('l', x); return io.StringIO().write(str(sum(a)))", [1, 2]),
     ("return array.array('q', x).tobytes(), sum(hash(it) for it in range(10_100))", [1, 2]),
     ("return [hash(it) for it in x], hash('a') == hash('a')", [7, -1, 3.0, 2**31 - 2, 1e999]),
     ("return len({Key(), Fraction(1, 3)}), Key().of(2), hash(('a', 0.5)) * 0", None),
@@ -123,6 +126,12 @@ def test_a_call_gets_no_needless_rider(load: Load, body: str, is_reusable: bool)
     function = load(body)
     definition = Definition(function, False, (), (), terms=Terms(is_reusable=is_reusable))
     assert b"riders" not in definition.files[".ambient_vcp/function"]
+
+
+def test_a_call_gets_only_the_watchers_that_it_needs(load: Load) -> None:
+    sent = define(load("return random.Random(x).random()")).files[".ambient_vcp/function"]
+    assert b"def watch_seeds" in sent
+    assert b"def watch_dates" not in sent
 
 
 @pytest.mark.parametrize("write", [

@@ -5,6 +5,7 @@ import decimal
 import runpy
 import time
 import warnings
+from datetime import UTC, datetime
 
 import pytest
 
@@ -81,6 +82,44 @@ def test_local_time_gets_a_warning_outside_utc(load, monkeypatch):
     define(module.g)
     with pytest.warns(MeshWarning, match="local time"):
         define(module.f)
+
+
+@pytest.mark.parametrize("body, argument, warns", [
+    ("datetime(2024, 1, 1).timestamp()", None, True),
+    ("datetime.fromisoformat(x).timestamp()", "2024-07-01 12:00", True),
+    ("x.astimezone(timezone.utc)", datetime(2024, 7, 1), True),
+    ("x.astimezone()", datetime(2024, 7, 1, tzinfo=UTC), True),
+    ("x.astimezone(timezone.utc).timestamp()", datetime(2024, 7, 1, tzinfo=UTC), False),
+    ("datetime(2024, 1, 1, tzinfo=timezone.utc).timestamp()", None, False),
+    ("x.replace(tzinfo=timezone.utc).timestamp()", datetime(2024, 7, 1), False),
+    ("datetime.strptime(x, '%H%z').timestamp()", "01+0100", False),
+    ("x.timestamp - datetime(2024, 1, 1)", None, False),
+])
+def test_converting_a_naive_time_is_a_use_of_local_time(load, monkeypatch, body, argument, warns):
+    monkeypatch.setattr(time, "timezone", 3600)
+    function = load(f"from datetime import datetime, timezone\ndef f(x): return {body}").f
+    with warnings.catch_warnings(record=True) as warned:
+        warnings.simplefilter("always")
+        define(function).call([argument])
+    assert ["local time" in str(it.message) for it in warned] == [True] * warns
+
+
+@pytest.mark.parametrize("body, warns", [
+    ("x.strftime('%Y-%m-%d %-H:%M %%b')", False),
+    ("f'{x:%d.%m.%Y} {0.5:.1%}', datetime.strptime('1', '%d')", False),
+    ("x.strftime('%Y'), x.strftime('%d %B')", True),
+    ("datetime.strptime('1', x)", True),
+    ("f'{x:%a}'", True),
+    ("parse('1', '%b')", True),
+])
+def test_a_locale_matters_only_to_dates_with_words(load, monkeypatch, body, warns):
+    monkeypatch.setattr("locale.setlocale", lambda *_: "de_DE.UTF-8")
+    module = load("import locale\nfrom datetime import datetime\nparse = datetime.strptime\n"
+                  f"locale.setlocale(locale.LC_ALL, '')\ndef f(x): return {body}")
+    with warnings.catch_warnings(record=True) as warned:
+        warnings.simplefilter("always")
+        define(module.f)
+    assert ["locale.setlocale" in str(it.message) for it in warned] == [True] * warns
 
 
 def test_a_clock_in_an_argument_gets_a_warning(load):

@@ -99,7 +99,7 @@ class Definition:
         self._shared_paths = self._layer.files.copy()
         self.hidden_folders = HiddenFolders()
         self._warned: set[str] = set()
-        self._examined: tuple[Habits | None, frozenset[str]] = None, frozenset()
+        self._examined: tuple[Habits | None, frozenset[str], bool] = None, frozenset(), False
         self._needs_scratch = False
         self.names_real_stdout = False  # in any call so far
         self._examine(self._layer, frozenset({*self._layer.required, *self._layer.wanted}))
@@ -206,9 +206,10 @@ class Definition:
     def _examine(self, layer: Layer, imports: frozenset[str]) -> None:
         """Warns of the habits of a layer's code, unless they are those of the previous call."""
         habits, env = layer.habits, self._context.terms.env
-        if self._examined[0] is habits and self._examined[1] == imports:
+        is_naive = layer.has_naive_times
+        if self._examined[0] is habits and self._examined[1:] == (imports, is_naive):
             return
-        self._examined = habits, imports
+        self._examined = habits, imports, is_naive
         self._needs_scratch = habits.needs_scratch
         self.names_real_stdout |= habits.refers_to(REAL_STDOUT)
         if self._context.terms.is_reusable:  # No rider reports which descriptor such a call opens.
@@ -216,8 +217,9 @@ class Definition:
         packages = {*imports, *layer.optional}
         configured = packages - {"sklearn"} if SKLEARN_CALL in habits.references else packages
         has_packages = bool(packages - {"numpy", "pandas"})
+        running_clock = self._context.terms.running_clock
         for message in (
-            *habits.warnings(self.name, env, has_packages, self._context.terms.running_clock),
+            *habits.warnings(self.name, env, has_packages, running_clock, is_naive),
             *lost_settings(self.name, habits, configured, env),
         ):
             if message not in self._warned:

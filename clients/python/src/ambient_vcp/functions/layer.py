@@ -94,6 +94,7 @@ class Layer(Encoder):
         self.unannotated: list[FunctionType] = list(below.unannotated) if below else []
         self.habits: Habits = below.habits if below else Habits()  # see `own_habits`
         self._has_own_habits = below is None
+        self.has_naive_times: bool = below.has_naive_times if below else False  # among its values
         self.files: dict[str, Path | bytes] = {}  # those that its values bring along, by path
         self.frozen: dict[int, dict[str, Any]] = {}  # earlier copies of namespaces, by their ids
         self.finds_methods = True  # whether it sends the static and class methods of libraries

@@ -7,6 +7,7 @@ import math
 import re
 import sys
 from collections.abc import Callable, Iterable
+from datetime import datetime
 from decimal import Decimal
 from pathlib import Path
 from types import FunctionType, MethodType, ModuleType
@@ -47,6 +48,8 @@ class Sender(Layer):
             return _float_tree(value)
         if kind in PLAIN or kind is int:
             return super().encode(value)
+        if kind is datetime and value.tzinfo is None:
+            self.has_naive_times = True
         if kind is Encoded:
             return value.tree
         if kind is Extended:

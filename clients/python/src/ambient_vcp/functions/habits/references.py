@@ -25,6 +25,13 @@ from .scopes import Scope
 ENVIRONMENT = r"os\.(environ|getenv)\b.*|[\w.]*path\.expandvars\b.*"
 ACCESSORS = ("environ", "getenv")
 LOCAL_TIME = r"(time\.(localtime|mktime|ctime)|datetime\.(\w+\.)*fromtimestamp)\(1\)"
+# These can give a datetime without a zone, which `timestamp` and `astimezone` take for local time.
+NAIVE_TIME = r"datetime\.datetime(\.(strptime|fromisoformat|combine|utc\w+))?\(\d+\)"
+DATE_FORMATTERS = ("strftime", "strptime")
+NUMERIC_DATE = re.compile(r"([^%]|%[-_0]?[CdDefFGHIjmMRsSTuUVwWyYzZ%])*")  # in every locale
+BUFFER_READER = re.compile(
+    r"md5|sha\w+|blake2[bs]|new|update|crc32|adler32|write(_bytes)?|b\d+encode|hexlify|compress"
+)
 STRUCT = re.compile(r"_?struct\.(Struct|calcsize|\w*pack\w*)")
 NATIVE_WORDS = re.compile(r"(?![<>=!]).*[lLnNP]")  # in a format of `struct`
 # scikit-learn gives joblib its calls in this wrapper, which takes its settings along.
@@ -70,6 +77,9 @@ class Habits:
     may_pack_longs: bool = False  # whether a format of `struct` may depend on the size of words
     casts_to_longs: bool = False  # as `memoryview.cast("l")` does
     uses_hashes: bool = False  # whether it calls `hash`, other than for sets and dictionaries
+    converts_times: bool = False  # whether it calls `timestamp` or `astimezone`
+    adopts_local_zone: bool = False  # whether it calls `astimezone` without a zone
+    sets_zones: bool = False  # whether it gives a zone to a datetime that it creates
     imports_files: bool = False  # whether it imports a module that is sent as a file
     new_syntax: str = ""  # why the default version of Python cannot compile it
 
@@ -87,6 +97,8 @@ class Habits:
         self.add_reference(name)
         self.may_pack_longs |= bool(STRUCT.fullmatch(name))
         self.uses_hashes |= name == "builtins.hash"
+        if name.endswith(DATE_FORMATTERS):
+            self.names.add("nl_langinfo")
 
     def add_function(
         self,
@@ -120,12 +132,17 @@ class Habits:
                 self.aliases.add((mention.root, name))
             if name:
                 self.add_reference(name + call, method, is_logged)
+            if name.endswith(DATE_FORMATTERS) and mention.last not in DATE_FORMATTERS:
+                self.names.add("nl_langinfo")  # The formats of an alias are not examined.
             if STRUCT.fullmatch(name):
                 self.may_pack_longs |= not all(map(_has_portable_format, uses))
         self.uses_hashes |= "hash" in usage.loaded and function.__name__ != "__hash__"
         self.names |= usage.mentioned | syntax.names
         self.variables |= syntax.texts
         self.catches |= syntax.catches
+        self.converts_times |= syntax.converts_times
+        self.adopts_local_zone |= syntax.adopts_local_zone
+        self.sets_zones |= syntax.sets_zones
         self.casts_to_longs |= syntax.casts_to_longs
         self.opens_descriptor |= syntax.opens_descriptor
         self.new_syntax = self.new_syntax or source.new_syntax
@@ -146,18 +163,29 @@ class Habits:
         return (self.catches or "suppress" in self.names) and any(map(LOUD.fullmatch, self.names))
 
     def warnings(
-        self, name: str, env: Collection[str], has_packages: bool, running_clock: bool
+        self,
+        name: str,
+        env: Collection[str],
+        has_packages: bool,
+        running_clock: bool,
+        gets_naive_times: bool,
     ) -> Iterator[str]:
         """`name` is the function's, and `env` has the variables that its calls get."""
         if self.constants or self.logged:
             yield from self._warnings_of_constants(name, has_packages, running_clock)
         if self.variables and self.refers_to(ENVIRONMENT):
             yield from lost_variables(name, self.variables.difference(env))
-        names_a_zone = not self.names.isdisjoint(("UTC", "ZoneInfo", "timezone", "utc"))
-        if (time.timezone or time.daylight) and self.refers_to(LOCAL_TIME) and not names_a_zone:
+        if (time.timezone or time.daylight) and self._uses_local_time(gets_naive_times):
             yield f"{name} uses local time, which is UTC on nodes; give it a datetime.timezone"
         if "sys.maxsize" in self.references:
             yield f"{name} uses sys.maxsize, which is 2**31 - 1 on nodes; write the number instead"
+
+    def _uses_local_time(self, gets_naive_times: bool) -> bool:
+        if self.converts_times and not self.sets_zones:
+            if gets_naive_times or self.refers_to(NAIVE_TIME):
+                return True
+        names_a_zone = not self.names.isdisjoint(("UTC", "ZoneInfo", "timezone", "utc"))
+        return self.adopts_local_zone or (self.refers_to(LOCAL_TIME) and not names_a_zone)
 
     def _logged_in_doubt(self) -> set[tuple[str, str]]:
         """Returns the logged readings if other code could get at the log or at an alias."""
@@ -252,6 +280,9 @@ class _Syntax:
     names: set[str]
     texts: set[str]
     catches: bool
+    converts_times: bool
+    adopts_local_zone: bool
+    sets_zones: bool
     casts_to_longs: bool
     opens_descriptor: bool
 
@@ -277,12 +308,22 @@ def _syntax_of(source: Source) -> _Syntax:
     if "basicConfig" in usage_of(source).mentioned and keywords & {"filename", "stream", None}:
         names.add("addHandler")
     names |= {it for it in keywords if it == "detect_types"} | _implied_by_formats(nodes)
+    calls = [node for node in nodes if isinstance(node, ast.Call)]
+    methods = [it for it in calls if isinstance(it.func, ast.Attribute)]
+    bare = {_last_name(it.func) for it in methods if not it.args and not it.keywords}
+    if _may_spell_dates(nodes, calls):
+        names.add("nl_langinfo")
+    if _reads_an_array(nodes, calls):
+        names.add("tobytes")
     return _Syntax(
         list(mentions.values()),
         imported,
         names=names,
         texts=_variables_read(nodes),
         catches=ast.ExceptHandler in kinds,
+        converts_times="timestamp" in bare or "astimezone" in map(_last_name, methods),
+        adopts_local_zone="astimezone" in bare,
+        sets_zones=any(map(_sets_zone, calls)),
         casts_to_longs=any(map(_casts_to_longs, nodes)),
         # Without closefd, discarding the stream closes the descriptor, and the call fails.
         opens_descriptor="closefd" in keywords or any(map(_opens_stdout, nodes)),
@@ -304,7 +345,49 @@ def _implied_by_formats(nodes: list[ast.AST]) -> set[str]:
             case ast.Constant(str(text)):
                 specifications += re.findall(r"\{[\w.]*:([^{}]*)\}", text)
     implied = {"strftime": r".*%.+", "localeconv": r"[^%]*n"}
-    return {it for it in implied if any(map(_compiled(implied[it]).fullmatch, specifications))}
+    names = {it for it in implied if any(map(_compiled(implied[it]).fullmatch, specifications))}
+    if any("%" in it[:-1] and not NUMERIC_DATE.fullmatch(it) for it in specifications):
+        names.add("nl_langinfo")
+    return names
+
+
+def _last_name(node: ast.AST) -> str:
+    """Returns the name that an expression ends with, or that of the function which it calls."""
+    match node:
+        case ast.Call(function):
+            return _last_name(function)
+        case ast.Name(name) | ast.Attribute(_, name) | ast.alias(name):
+            return name
+    return ""
+
+
+def _may_spell_dates(nodes: list[ast.AST], calls: list[ast.Call]) -> bool:
+    """Returns whether a format of `strftime` or `strptime` may depend on the locale."""
+    uses = {it for it in nodes if _last_name(it) in DATE_FORMATTERS}
+    for call in calls:
+        match call.args[_last_name(call) == "strptime" :]:
+            case [ast.Constant(str(text)), *_] if NUMERIC_DATE.fullmatch(text):
+                uses -= {call, call.func}
+    return bool(uses)
+
+
+def _reads_an_array(nodes: list[ast.AST], calls: list[ast.Call]) -> bool:
+    """Returns whether a function hashes, encodes or writes an `array` that it has created."""
+    arrays = {"array"}
+    for node in nodes:
+        if isinstance(node, (ast.Assign, ast.AnnAssign)) and node.value:
+            if _last_name(node.value) == "array":
+                targets = node.targets if isinstance(node, ast.Assign) else [node.target]
+                arrays.update(filter(None, map(_last_name, targets)))
+    readers = (it for it in calls if BUFFER_READER.fullmatch(_last_name(it)))
+    return any(_last_name(argument) in arrays for it in readers for argument in it.args)
+
+
+def _sets_zone(call: ast.Call) -> bool:
+    texts = (str(it.value) for it in call.args if isinstance(it, ast.Constant))
+    if _last_name(call) == "strptime" and any("%z" in it for it in texts):
+        return True
+    return _last_name(call) == "localize" or any(it.arg == "tzinfo" for it in call.keywords)
 
 
 def _has_portable_format(call: ast.Call | None) -> bool:

@@ -33,7 +33,7 @@ AFFECTED = {
     ),
     r"csv\.field_size_limit": r"_?csv\.(reader|DictReader)\b.*",
     r"sqlite3\.register_converter": r"detect_types|PARSE_(DECLTYPES|COLNAMES)",
-    r"locale\.setlocale": r"_?locale\..*|localeconv|str[fp]time|(day|month)_(name|abbr)",
+    r"locale\.setlocale": r"_?locale\..*|localeconv|nl_langinfo|(day|month)_(name|abbr)",
     r"xml\..*\.register_namespace": r"xml\..*\.(tostring\w*|dump)\b.*|write",
     r"copyreg\.pickle": r"(_?pickle|copy)\..*",
     r"codecs\.register(_error)?": r"codecs\..*|encode|decode",
