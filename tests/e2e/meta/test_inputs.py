@@ -20,7 +20,8 @@ PACKAGE = "clients/python/src/ambient_vcp"
 
 REQUIRED = "sources build quick api.*"
 PACKAGE_SUITES = "science.numpy science.pandas scipy.scipy-* scipy.sklearn-*"
-VCP_BUILD = "vcp-build.comparisons comparisons.* libraries.* programs.comparisons"
+VCP_BUILD = """vcp-build.comparisons vcp-build.threads comparisons.* libraries.*
+    programs.comparisons tools.comparisons"""
 MODELS = """inference.* models.generation models.images models.operators models.speech
     models.tensors models.text"""
 CPP = "asan.build asan.units-* tsan.build tsan.units tidy.* fuzz"
