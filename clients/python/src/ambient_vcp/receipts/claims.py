@@ -8,6 +8,7 @@ from base64 import b64decode
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from ..base.reserved_tags import users_tags
 from .checks.basics import Json, described, entry
 from .checks.chains import seed_from
 from .checks.limits import DEFAULTS
@@ -32,6 +33,8 @@ class Request:
         """Returns the request's claims. `sizes` maps blob ids to sizes. Omits `files` if any come
         from other tasks."""
         body = json.loads(json.dumps(self.body))  # as the server parsed it
+        if body.get("tags") and not users_tags(body["tags"]):
+            del body["tags"]
         requirements = body["requirements"]
         asked = {
             **{name: body[name] for name in body.keys() - TRANSLATED},

@@ -14,13 +14,13 @@ from typing import Any, ClassVar
 
 from ..base.errors import MeshError, WrongFile, warn
 from ..base.released_words import failure_causes
+from ..base.reserved_tags import users_tags
 from ..base.tables import Row
 from ..receipts import Receipt
 from ..receipts.checks.basics import entry
 from ..receipts.claims import Request
 from .logs import with_cut_shown
 from .retry_advice import CAUSES, Retries, advice_on_failure
-from .titles import FUNCTION_TAG, JOB_TAG
 
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
@@ -105,8 +105,7 @@ class TaskInfo(Row):
     @property
     def tags(self) -> dict[str, str]:
         """The task's tags, without those that this package gives to the calls of functions."""
-        tags: dict[str, str] = self.data.get("tags", {})
-        return {key: it for key, it in tags.items() if key not in (FUNCTION_TAG, JOB_TAG)}
+        return users_tags(self.data.get("tags", {}))
 
     @property
     def suspect(self) -> bool:

@@ -10,7 +10,8 @@ import functools
 from collections.abc import Mapping
 from typing import Any
 
-FUNCTION_TAG, JOB_TAG = "vcp.function", "vcp.job"
+from ..base.reserved_tags import FUNCTION_TAG, JOB_TAG
+
 MAX_TAGS, MAX_VALUE_BYTES = 16, 128  # the coordinator's limits
 
 
