@@ -18,7 +18,7 @@ enum {
   LOOKS_IN_A_TURN = 32,
   WAKES_IN_A_TURN = 32,        ///< This is an average too.
   SHORTEST_TURN_NS = 10000,    ///< The usual clock would stand still while threads spin.
-  SUSPICIOUS_SLEEPS = 100000,  ///< So many in a row suggest that the others are in a deadlock.
+  SUSPICIOUS_SLEEPS = 100000,  ///< After this many in a row, the log suggests a deadlock.
 };
 // Before all threads take turns, one counts as spinning after this many turns, or this long.
 #define PATIENCE_TURNS 16384

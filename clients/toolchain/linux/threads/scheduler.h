@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What scheduler.c and lifetime.c need from each other.
+// Declares the functions through which scheduler.c and lifetime.c call each other.
 #pragma once
 #include "threads.h"
 

@@ -92,7 +92,7 @@ class Runtime:
 
 
 class TooDeep(Exception):
-    """The function has so many calls that the sandbox would refuse its rewritten form."""
+    """The rewritten function would nest more blocks than the sandbox allows."""
 
 
 def members(locals_: int) -> list[int]:

@@ -61,7 +61,7 @@ class FrozenProcess:
 
     def run(self, seconds: float) -> None:
         """Runs the work once, from the frozen state. Raises NoOutcome or OSError."""
-        with _RUNNING:  # Those who hold it have time limits too.
+        with _RUNNING:  # Every run that holds this has a time limit too.
             try:
                 self._channel.settimeout(seconds)
                 self._channel.sendall(b"r")
