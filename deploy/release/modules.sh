@@ -7,7 +7,7 @@ add_examples() (
   logged ninja -C "$root/build/portable-amd64" examples
   cd "$root/build/portable-amd64/examples" || exit
   tar --create --gzip --file "$dist/vcp-examples.tar.gz" --owner=0 --group=0 --numeric-owner \
-    --mode=644 -- *.wasm *.wat
+    --mode=644 -- *.wasm *.wat *.py *.csv
 )
 
 add_inference_program() {

@@ -25,26 +25,15 @@ def reader(programs, start_daemon, start_node, tmp_path):
     return Reader(programs, start_daemon(), start_node, tmp_path)
 
 
-def prepare_rest(reader):
-    reader.has_programs("report")
-
-
-def prepare_many_tasks(reader):
-    reader.has_programs("fit", "split", "compare")
-    reader.has_python_package()
-
-
 def prepare_verification(reader):
     reader.has_python_package()
     reader.has_another_node("second")
 
 
 PREPARE = {
-    "docs/guides/command-line.md": lambda reader: reader.has_programs("report"),
-    "docs/guides/many-tasks.md": prepare_many_tasks,
+    "docs/guides/many-tasks.md": Reader.has_python_package,
     "docs/guides/receipts.md":
         lambda reader: reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body),
-    "docs/guides/rest.md": prepare_rest,
     "docs/guides/verification.md": prepare_verification,
 }
 

@@ -15,7 +15,7 @@ from harness.tools.snarkjs import powers_of_tau, snarkjs_program
 from harness.wait import eventually
 from manual import contents
 from manual.pages import ROOT
-from manual.reader import FILES, TABLE, Reader
+from manual.reader import Reader
 
 WHEELS = [*FOR_THE_PACKAGE, "flwr==1.42.0", "scikit-learn==1.9.1", "scipy==1.17.1",
           "prv-accountant==0.2.0"]
@@ -75,8 +75,6 @@ def test_replaying(reader):
 def test_writing_programs(reader):
     give_python_interpreter(reader)
     reader.has("build/javascript/js.wasm", javascript_interpreter())
-    reader.has("data.csv", TABLE)
-    reader.has("fit.py", FILES / "fit.py")
     reader.follow("docs/guides/programs.md")
 
 
@@ -85,8 +83,6 @@ def test_python(reader):
     interpreter = give_python_interpreter(reader)
     succeed(reader.checkout / "build/release/bin/vcp", "modules", "add", interpreter,
             "--name", "python", env=reader.env)
-    reader.has_programs("fit")
-    reader.has("fit.py", FILES / "fit.py")
 
     # The repository to install from.
     for arguments in (["init"], ["add", "clients"], ["commit", "-m", "Begin"]):

@@ -8,14 +8,11 @@ from pathlib import Path
 
 from harness import zk
 from harness.programs import SHARING
-from harness.tools.packages import succeed
 
 from . import pages
 from .pages import ROOT
 from .shell import Shell
 
-FILES = Path(__file__).parent / "files"
-TABLE = "north,12\nsouth,7\nwest,9\n"
 END_OF_BLOCK = "\x1e"
 
 
@@ -52,14 +49,6 @@ class Reader:
         if isinstance(content, Path):
             content = content.read_bytes()
         path.write_bytes(content.encode() if isinstance(content, str) else content)
-
-    def has_programs(self, *names):
-        """Gives the reader NAME.wasm for each files/NAME.c, and tables for them to read."""
-        for name in names:
-            succeed("clang-19", "--target=wasm32-wasi", "-O1", "-s", FILES / f"{name}.c",
-                    "-o", self.checkout / f"{name}.wasm")
-        for name in ("data.csv", "data/2026.csv", "rates.csv"):
-            self.has(name, TABLE)
 
     def has_circuit(self):
         """Gives the reader what circom and snarkjs made of a circuit that multiplies a and b."""
