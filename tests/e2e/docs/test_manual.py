@@ -92,13 +92,6 @@ def test_a_broken_link_is_noticed(tmp_path, text, is_broken):
     assert bool(list(links.broken(tmp_path / "page.md"))) == is_broken
 
 
-def test_every_page_is_tested_or_about_internals():
-    found = [str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md")]
-    listed = [page for page in USER_PAGES + contents.GENERATED + contents.INTERNALS
-              if page.startswith("docs/")]
-    assert sorted(found) == sorted(listed), "put each page on one list in manual/contents.py"
-
-
 @pytest.mark.parametrize("page", contents.QUICK + contents.SLOW + contents.LONG)
 def test_every_block_is_run_or_marked(page):
     blocks = pages.blocks(page)

@@ -1,22 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which test runs which page. A page that is on none of these lists fails test_manual.py."""
+"""Which test runs which page."""
+
+from .pages import ROOT
+
+PAGES = sorted(str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md"))
 
 
 def _in(folder, names):
     return [f"{folder}/{name}.md" for name in names.split()]
 
-
-# test_manual.py
-QUICK = ["SECURITY.md", "examples/README.md", "docs/operating/load-tests.md",
-         *_in("docs", "README concepts release-notes tutorial"),
-         *_in("docs/guides",
-              """checkpoints command-line many-tasks receipts replaying-in-a-browser rest
-                 verification web-page"""),
-         *_in("docs/operating",
-              "browsers clusters installing machine-code security sharing witnesses"),
-         *_in("docs/reference",
-              """errors exec export-folders limits proof-formats python-checks python-compare
-                 python-interpreter python-pools receipts rest sandbox segments threads""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",
@@ -35,7 +27,8 @@ OPERATIONS = _in("docs/operating", "backups coordinator monitoring nodes postgre
 GENERATED = _in("docs/reference", "vcp vcp-load vcp-node vcpd")
 
 # Not run: these are for people who change the code, and their commands build, test or measure it.
-INTERNALS = _in("docs/internals", """
-    aggregation architecture browser checkpoints contributing dependencies groth16 inference
-    performance placement python-calls sandbox secure-aggregation storage threads toolchain
-    verification""")
+INTERNALS = [page for page in PAGES if page.startswith("docs/internals/")]
+
+# test_manual.py runs every other page.
+QUICK = [page for page in ["SECURITY.md", "examples/README.md", *PAGES]
+         if page not in SLOW + LONG + OPERATIONS + GENERATED + INTERNALS]
