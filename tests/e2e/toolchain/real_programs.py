@@ -24,7 +24,7 @@ CMAKE = "cmake -B out -DCMAKE_BUILD_TYPE=Release; cmake --build out --target"
 
 sys.path.insert(0, str(TOOLCHAIN))
 
-from vcp_build import debian  # noqa: E402
+from vcp_build import debian, library  # noqa: E402
 
 
 @dataclass(frozen=True)
@@ -123,12 +123,11 @@ def native(program: Program) -> Path:
 
 
 def toolchain_version() -> str:
-    sysroot = subprocess.check_output([TOOLCHAIN / "libraries/build"], timeout=3600)
-    patterns = "vcp_build/**/*.py", "host/*", "recipes/*"
-    driver = sorted(one for pattern in patterns for one in TOOLCHAIN.glob(pattern))
-    version = hashlib.sha256(
-        sysroot + b"".join(one.read_bytes() for one in driver if one.stem != "compare")
-    )
+    """Returns a hash of all that decides how a project is configured, compiled and linked."""
+    sysroot = subprocess.check_output([TOOLCHAIN / "libraries/build"], timeout=3600, text=True)
+    version = hashlib.sha256(library.toolchain_version(Path(sysroot.strip())).encode())
+    for path in sorted([*TOOLCHAIN.glob("host/*"), *TOOLCHAIN.glob("recipes/*")]):
+        version.update(path.read_bytes())
     return version.hexdigest()
 
 

@@ -18,18 +18,20 @@ from ..tuning.instructions import (
     GLOBAL_SET,
     IF,
     NO_RESULT,
+    NOT,
     RETHROW,
     RETURN,
     SET,
     THROW,
     TRAP,
     TRY_TABLE,
+    WRAP,
     encode,
 )
 from . import pausing, polls, stacks
 from .calls import CallGraph
 from .effects import EXCEPTION, NULL, Effects
-from .pausing import NOT, WRAP, Runtime
+from .pausing import Runtime
 
 # Beyond these, copies could exceed the sandbox's limits, so all threads share rewritten functions.
 MAX_FUNCTIONS, MAX_CODE_BYTES = 100_000, 32 << 20

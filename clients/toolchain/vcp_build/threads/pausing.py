@@ -13,6 +13,7 @@ from operator import or_
 
 from ..linking.binary import i32_const, number, vector
 from ..linking.linked import (
+    DROP,
     F32,
     F64,
     I32,
@@ -40,10 +41,12 @@ from ..tuning.instructions import (
     IF,
     LOOP,
     NO_RESULT,
+    NOT,
     RETURN,
     SET,
     TEE,
     TRY_TABLE,
+    WRAP,
     Function,
     encode,
     operand_of,
@@ -51,7 +54,7 @@ from ..tuning.instructions import (
 from .effects import EXCEPTION, NULL, Effects
 from .flow import Construct, Flow, Jump, Label, Run, Site
 
-NOT, AT_MOST, ADD, WRAP, DROP = b"\x45", b"\x4d", b"\x6a", b"\xa7", b"\x1a"
+AT_MOST, ADD = b"\x4d", b"\x6a"
 SIZES = {I32: 4, I64: 8, F32: 4, F64: 8, V128: 16}
 FILLERS = ZEROS | {EXCEPTION: bytes([NULL, EXCEPTION])}
 # These are the purposes of spare locals. Those from the last one down hold packed exceptions.

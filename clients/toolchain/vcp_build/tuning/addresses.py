@@ -6,9 +6,9 @@ waits for one more instruction, and often for another that widens its index.
 """
 
 from ..linking.binary import I32_CONST, Reader, number
-from .instructions import GET, SET, TEE, Function
+from .instructions import GET, SET, TEE, WRAP, Function
 
-WRAP, SHIFT_32 = b"\xa7", b"\x74"
+SHIFT_32 = b"\x74"
 I64_CONST, SHIFT_64 = 0x42, 0x86
 EXTENSIONS = (0xAC, 0xAD)
 # These map an opcode for 64 bits to the one that gives the lower half of its result.

@@ -12,6 +12,7 @@ from .instructions import (
     GET,
     IF,
     NO_RESULT,
+    NOT,
     SET,
     Function,
     encode,
@@ -19,7 +20,7 @@ from .instructions import (
 )
 
 MAX_COMPARISONS = 4
-NOT, EQUALS = b"\x45", b"\x46"
+EQUALS = b"\x46"
 FLOAT_COMPARISONS = range(0x5B, 0x67)
 
 
