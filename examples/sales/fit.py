@@ -24,8 +24,11 @@ def main() -> None:
     parser.add_argument("--region")
     parser.add_argument("file", nargs="?", type=argparse.FileType(), default="-")
     options = parser.parse_args()
-    points = [(float(row["temperature"]), float(row["sales"]))
-              for row in csv.DictReader(options.file) if options.region in (None, row["region"])]
+    points = [
+        (float(row["temperature"]), float(row["sales"]))
+        for row in csv.DictReader(options.file)
+        if options.region in (None, row["region"])
+    ]
     model = json.dumps(fit(points, options.alpha))
     print(model)
     if Path("/out").is_dir():
