@@ -7,7 +7,6 @@ import sys
 import httpx
 import pytest
 
-from harness import models
 from harness.fakes.receiver import packages_of_the_service
 from harness.tools.interpreters import javascript_interpreter, python_interpreter
 from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
@@ -95,20 +94,8 @@ def test_python(reader):
 
 def test_federated_learning(reader):
     give_wheels(reader)
-    data = reader.checkout / "digits"
-    reader.has("digits/digits.csv", "".join(f"{digit}{f',{digit}' * 64}\n" for digit in range(10)))
-    reader.replacements["/srv/digits"] = data
     reader.env["OPENBLAS_NUM_THREADS"] = "1"  # The clients are threads already.
-    reader.has("join.token", reader.daemon.token("join"))
-    reader.has("first.safetensors", models.model(**{
-        "hidden.weight": [[0.01] * 32] * 64, "hidden.bias": [0] * 32,
-        "out.weight": [[0.01] * 10] * 32, "out.bias": [0] * 10}))
-
-    def start_the_other_machine(block):
-        if block.marker == "keeps running":
-            reader.has_another_node("other", "--fl-data", f"digits={data}")
-
-    reader.follow("docs/guides/federated-learning.md", after_block=start_the_other_machine)
+    reader.follow("docs/guides/federated-learning.md")
 
 
 def test_flower(reader):
