@@ -137,10 +137,6 @@ def test_the_guide(programs, infer, start_daemon, start_node, tools, tmp_path):
     reader.has_python_package()
     reader.env["HF_HOME"] = os.environ.get("HF_HOME", str(CACHE.parent / "huggingface"))
     reader.env["HF_HUB_DISABLE_PROGRESS_BARS"] = "1"
-    reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body.decode())
-    reader.has("texts/cat.txt", "The cat sleeps on the sofa.")
-    reader.has("photos/flower.jpg", next(tools.parent.glob("lib/*/*/sklearn/*/images/flower.jpg")))
-    reader.has("own.onnx", write(tmp_path, {"relu.onnx": relu_graph()}) / "relu.onnx")
     succeed(programs.path("vcp"), "modules", "add", infer.program, "--name", "infer",
             env=reader.env)
     reader.follow("docs/guides/models.md")
