@@ -44,6 +44,9 @@ def test_the_examples_of_the_manual(programs, server, mesh, tmp_path):
     reader = Reader(programs, server, lambda *_, **__: None, tmp_path)  # The mesh has a node.
     reader.has_python_package()
     reader.env |= {name: value for name, value in os.environ.items() if name.startswith("PIP_")}
+    reader.has("clients/python/src/ambient_vcp/python.wasm", python_interpreter())
+    # From a checkout, `publish` would rebuild an interpreter that lacks the pinned hash.
+    reader.replacements["publish python"] = "publish python --from clients/python/src/ambient_vcp"
     reader.env["VCP_PYTHON"] = "python"
     reader.follow("docs/guides/python-packages.md")
 
