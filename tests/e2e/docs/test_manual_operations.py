@@ -31,7 +31,8 @@ NODES = "docs/operating/nodes.md"
 BACKUPS = "docs/operating/backups.md"
 POSTGRESQL = "docs/operating/postgresql.md"
 SECURITY = "docs/operating/security.md"
-RELEASE_NOTES = "docs/release-notes.md"
+SERVICE = "docs/reference/operating/coordinator.md"
+STORAGE = "docs/reference/operating/storage.md"
 SETTINGS = "/etc/vcp/vcpd.toml"
 CERTIFICATES = "/etc/letsencrypt/live/vcp.example.org"
 COVERED = set()
@@ -64,9 +65,16 @@ def quoted(page, start):
     return found[1].replace(r"\|", "|")
 
 
-# Several tests use this block, through `Terminal.serve_tls`.
-[TLS_DROP_IN] = section(COORDINATOR, "TLS")
-COVERED.add(TLS_DROP_IN)
+def quoted_server(page, start):
+    """Returns a command of the running text as a block that keeps running."""
+    return pages.Block(page, 0, "sh", quoted(page, start), "keeps running")
+
+
+# Several tests use these blocks, mostly through `Terminal`.
+PACK, INSTALL = section(COORDINATOR, "Install")
+[AUTOMATIC_TLS] = section(COORDINATOR, "Automatic TLS")
+[TLS_DROP_IN] = section(COORDINATOR, "Your own certificate")
+COVERED.update([PACK, INSTALL, AUTOMATIC_TLS, TLS_DROP_IN])
 
 
 class Terminal(Shell):
@@ -79,7 +87,9 @@ class Terminal(Shell):
         machine.run("ln -s build/dist/*.deb .")
 
     def install_coordinator(self):
-        self.run_block(section(COORDINATOR, "From the package")[0])
+        """Also exports the token, because the login holds only for the coordinator's first URL."""
+        self.run_block(INSTALL)
+        self.run("export VCP_TOKEN=$(sudo cat /var/lib/vcpd/admin.token)")
 
     def will_edit(self, command):
         """Makes the editor run a command on its file "$1", in place of a person who types."""
@@ -160,6 +170,14 @@ def garage(terminal, coordinator, certificate):
     return shell
 
 
+@pytest.fixture
+def checkout(programs, tmp_path):
+    """A folder on the host that has the build where the pages expect it."""
+    (tmp_path / "build").mkdir()
+    (tmp_path / "build/release").symlink_to(programs.bin_dir.parent)
+    return tmp_path
+
+
 @pytest.fixture(scope="module")
 def certificate(tmp_path_factory):
     """A folder with a certificate for the names on the pages, and its key."""
@@ -177,45 +195,57 @@ def test_every_block_has_a_test_or_a_reason():
             if block not in COVERED and block.marker != "not run"] == []
 
 
-@examples(COORDINATOR, "From the package", "Configure")
-def test_a_coordinator_is_installed_and_configured(blocks, terminal):
-    install, check_settings = blocks
+def test_a_checkout_makes_the_packages(checkout, debs):
+    check("bash", "-c", PACK.text, cwd=checkout, timeout=1200)
+
+    made = sorted(checkout.glob("build/dist/*.deb"))
+    assert [deb.name for deb in made] == [deb.name for deb in debs]
+
+
+@examples(COORDINATOR, "Configure", "Publish modules", "Add users", "Quotas and retention")
+def test_a_coordinator_is_installed_and_serves_a_user(blocks, terminal, programs):
+    configure, publish, add_user, quotas = blocks
     shell = terminal("server")
+    shell.machine.copy([pages.ROOT / "LICENSE"])
+    shell.machine.copy([programs.bin_dir.parent / "examples/wordcount.wasm"],
+                       "build/release/examples")
 
-    shell.run_block(install)
-    shell.run_block(check_settings)
+    for block in (INSTALL, configure, publish, AUTOMATIC_TLS, add_user):
+        shell.run_block(block)
 
-    shell.add_settings(f"local_slots = 1\n{quoted(COORDINATOR, 'owners = ')}\n")
-    shell.run(f"{quoted(COORDINATOR, 'VCP_OWNERS=')} vcpd --config {SETTINGS} --check-config")
+    shell.add_settings(quotas.text)
+    shell.run(f"{quoted(SERVICE, 'VCP_OWNERS=')} vcpd --config {SETTINGS} --check-config")
     shell.run("sudo systemctl restart vcpd")
-    token = shell.run(f"{quoted(COORDINATOR, 'vcp tokens create --role submitter')} 2>/dev/null")
-    with shell.machine.network():
-        tasks.completed(shell.admin().using(token.strip()), modules.echo(), wait=TIMEOUT_SEC)
-        waiting = tasks.park(shell.admin())["task_id"]
-    assert "placed" in shell.run(quoted(MONITORING, "vcp tasks explain").replace("ID", waiting))
-    assert "physics" in shell.run(quoted(COORDINATOR, "vcp usage"))
-    assert "physics" in shell.run(quoted(COORDINATOR, "vcp tokens list"))
+    waiting = shell.run("vcp submit wordcount --label nowhere=yes --no-wait 2>/dev/null").strip()
+    explain = quoted(MONITORING, "vcp tasks explain").replace("ID", waiting)
+    assert quoted(MONITORING, "eligible_nodes") in shell.run(explain)
+    assert "default" in shell.run(quoted(COORDINATOR, "vcp usage"))
+    assert "physics" in shell.run(quoted(SECURITY, "vcp tokens list"))
     log = shell.run(quoted(COORDINATOR, "sudo journalctl -u vcpd"))
     assert "settings other than the defaults:" in log
     assert "was created: submitter of physics by=admin" in log
 
 
 @examples(NODES, "Invite a machine")
-def test_a_line_to_invite_a_machine_is_printed(blocks, coordinator, garage):
+def test_an_invited_machine_joins_and_leaves(blocks, coordinator, garage):
     [invite] = blocks
-    coordinator.run("sudo apt-get --yes install ./vcp-node_*.deb")
-    coordinator.run("sudo systemctl stop vcpd; unset VCP_TOKEN")
-    coordinator.run(f"{quoted(NODES, 'vcpd --auto-tls')} >vcpd.log 2>&1 9>&- &")
-    coordinator.machine.wait_until("grep 'listening on' vcpd.log")
+    coordinator.run("unset VCP_TOKEN")
+    coordinator.run_block(AUTOMATIC_TLS)
 
     coordinator.run_block(invite)
-
     assert " open " in coordinator.run(quoted(NODES, "vcp nodes invitations"))
 
+    printed = coordinator.run(pages.commands(invite)[0].text)
+    garage.run("sudo " + re.search(r"^VCP_INVITATION=.*", printed, re.MULTILINE)[0])
+    list_nodes = quoted(NODES, "vcp nodes list")
+    coordinator.machine.wait_until(f"{list_nodes} | grep '^garage  *online'")
+    garage.run(quoted(NODES, "sudo vcp-node leave"))
+    assert "garage" not in coordinator.run(list_nodes)
 
-@examples(NODES, "Install the package", "Reaching the coordinator")
+
+@examples(NODES, "Install the package", "Limit what it uses", "Reaching the coordinator")
 def test_a_node_joins_over_tls_and_through_a_proxy(blocks, coordinator, garage, certificate):
-    make_token, install, proxy_drop_in = blocks
+    make_token, install, limits, proxy_drop_in = blocks
     url = "https://vcp.example.org:8443"
     coordinator.run_block(make_token)
     coordinator.add_program()
@@ -238,20 +268,22 @@ def test_a_node_joins_over_tls_and_through_a_proxy(blocks, coordinator, garage, 
     garage.run("sudo systemctl restart vcp-node")
     coordinator.assert_program_runs()
 
-    coordinator.write("cert.pem", (certificate / "fullchain.pem").read_text())
-    assert "DNS:*.example.org" in coordinator.run(quoted(NODES, "openssl x509"))
-    coordinator.run(quoted(COORDINATOR, "sudo systemctl reload vcpd"))
+    coordinator.run(quoted(SERVICE, "sudo systemctl reload vcpd"))
     coordinator.machine.wait_until("sudo journalctl -u vcpd | grep 'certificate was reloaded'")
+
+    garage.machine.run("sudo tee -a /etc/vcp/vcp-node.toml", stdin=limits.text.encode())
+    garage.run("sudo systemctl restart vcp-node")
+    garage.run(quoted(NODES, "sudo systemctl stop vcp-node"))
 
 
 @examples(NODES, "Run it by hand", "Check on a node")
 def test_a_node_runs_by_hand_and_shows_its_work(blocks, coordinator, garage, certificate):
     start, show_status = blocks
     garage.write("join.token", coordinator.run("vcp tokens create --role join 2>/dev/null"))
-    low_port = [quoted(COORDINATOR, setting) for setting in
+    low_port = [quoted(SERVICE, setting) for setting in
                 ("AmbientCapabilities=", "CapabilityBoundingSet=", "PrivateUsers=")]
     coordinator.serve_tls(certificate, "\n".join(["Environment=VCP_LISTEN=0.0.0.0:443", *low_port]))
-    garage.run(quoted(RELEASE_NOTES, "sudo apt install ./vcp-node_"))
+    garage.run("sudo apt install ./vcp-node_*.deb")
 
     garage.run_block(start)
 
@@ -269,38 +301,34 @@ def test_a_node_runs_by_hand_and_shows_its_work(blocks, coordinator, garage, cer
     assert admin.items("nodes") == []
 
 
-@examples(COORDINATOR, "Without a package")
-def test_programs_run_without_a_package(blocks, terminal, programs, tmp_path):
-    run_from_home, start_service = blocks
+def test_programs_run_without_a_package(terminal, checkout):
     shell = terminal("server")
     # The machine has no build tools, so the host installs into a folder that is then copied over.
-    (tmp_path / "build").mkdir()
-    (tmp_path / "build/release").symlink_to(programs.bin_dir.parent)
-    for start in ("cmake --install", "sudo cmake --install"):
-        check("bash", "-c", quoted(COORDINATOR, start).removeprefix("sudo "), cwd=tmp_path,
-              env={**os.environ, "HOME": HOME, "DESTDIR": str(tmp_path / "root")}, umask=0o022)
-    check("sh", "-c", 'tar -c --exclude "*.a" -C "$0" . | "$@"', tmp_path / "root",
+    for start in ("cmake --install", "sudo cmake --install build/release --prefix"):
+        check("bash", "-c", quoted(SERVICE, start).removeprefix("sudo "), cwd=checkout,
+              env={**os.environ, "HOME": HOME, "DESTDIR": str(checkout / "root")}, umask=0o022)
+    check("sh", "-c", 'tar -c --exclude "*.a" -C "$0" . | "$@"', checkout / "root",
           *shell.machine.prefix(), "sudo", "tar", "-x", "--no-overwrite-dir", "-C", "/")
-    check("rm", "-r", tmp_path / "root")
+    check("rm", "-r", checkout / "root")
     shell.run("sudo chown -R $USER ~/x")
 
-    shell.run_block(run_from_home)
+    shell.run_block(quoted_server(SERVICE, "~/x/bin/vcpd"))
     shell.wait_until_ready()
     shell.run("~/x/bin/vcp --token-file ~/x/var/lib/vcpd/admin.token nodes list")
     shell.interrupt()
 
-    shell.run_block(start_service)
+    shell.run(quoted(SERVICE, "sudo systemctl enable --now /opt"))
     shell.run("sudo /opt/vcp/bin/vcp --token-file /var/lib/vcpd/admin.token nodes list")
-    settings = quoted(COORDINATOR, "/etc/opt") + "/vcpd.toml"
+    settings = quoted(SERVICE, "/etc/opt") + "/vcpd.toml"
     assert settings in shell.machine.unit("vcpd", "ExecStart")
 
     shell.machine.wait_until("sudo journalctl -u vcpd | grep 'the data is in /var/lib/vcpd'")
     shell.run(f"echo 'retain_ended_days = 0' | sudo tee -a {settings}")
-    shell.run(quoted(COORDINATOR, "sudo systemctl reload vcpd"))
+    shell.run(quoted(SERVICE, "sudo systemctl reload vcpd"))
     shell.machine.wait_until("sudo journalctl -u vcpd | grep 'need a restart: retain_ended_days'")
 
 
-@examples(COORDINATOR, "Behind a reverse proxy")
+@examples(COORDINATOR, "A reverse proxy")
 def test_nginx_passes_waits_events_and_uploads(blocks, coordinator):
     [location] = blocks
     coordinator.machine.write("/etc/nginx/sites-enabled/default",
@@ -347,29 +375,30 @@ def test_prometheus_scrapes_the_metrics(blocks, coordinator):
 
 @examples(BACKUPS, "Make a backup", "Restore")
 def test_a_backup_is_checked_and_restored(blocks, working_coordinator):
-    back_up, restore_by_hand, restore_service = blocks
+    back_up, check_archive, unpack, start_service = blocks
     shell = working_coordinator
 
     shell.run_block(back_up)
-    assert shell.run(quoted(BACKUPS, "head -c")) == "-: OK\n"
+    shell.run_block(check_archive)
     shell.run("age-keygen -o age.key")
     shell.run(quoted(BACKUPS, "set -o pipefail").replace("KEY", "$(age-keygen -y age.key)"))
     assert "backup.sha256" in shell.run("age -d -i age.key vcp.tar.zst.age | zstd -d | tar -t")
     shell.run("vcp modules rm hello")
 
     shell.run("sudo systemctl stop vcpd")
-    shell.run_block(restore_by_hand)
+    shell.run_block(quoted_server(STORAGE, "mkdir -m 700 restored"))
     shell.wait_until_ready()
     shell.run("vcp modules show hello")
     shell.interrupt()
 
-    shell.run_block(restore_service)
+    shell.run_block(unpack)
+    shell.run_block(start_service)
     shell.assert_program_runs()
 
 
 def test_both_services_are_rated_as_the_page_says(terminal):
     shell = terminal("server")
-    shell.run(quoted(RELEASE_NOTES, "sudo apt install ./vcpd_*.deb ./vcp_*.deb ./vcp-node"))
+    shell.install_coordinator()
     shown = float(re.search(r"rates both about (\d+\.\d)", source(SECURITY))[1])
 
     report = shell.run(quoted(SECURITY, "systemd-analyze security"))

@@ -81,6 +81,6 @@ def test_the_commands_that_start_a_container(needs: dict[str, Need]) -> None:
 
 
 def test_the_manual_states_the_times(needs: dict[str, Need]) -> None:
-    page = (ROOT / "docs/operating/coordinator.md").read_text()
+    page = (ROOT / "docs/reference/operating/coordinator.md").read_text()
     assert number_in(page, r"A stop therefore takes up to (\d+) s") == sum(needs["vcpd"])
     assert number_in(page, r"stop-a-node\) up to (\d+) s") == sum(needs["vcp-node"])

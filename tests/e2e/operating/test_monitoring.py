@@ -26,6 +26,7 @@ from manual import pages
 
 PAGE = "docs/operating/monitoring.md"
 MANUAL = (pages.ROOT / PAGE).read_text(encoding="utf-8")
+METRICS = (pages.ROOT / "docs/reference/operating/metrics.md").read_text(encoding="utf-8")
 FOLDER = pages.ROOT / "deploy/monitoring"
 RULES = {rule["alert"]: rule
          for group in yaml.safe_load((FOLDER / "alerts.yml").read_text())["groups"]
@@ -121,7 +122,7 @@ def test_every_metric_of_the_rules_and_the_manual_has_data(prometheus: Prometheu
     for name in RULES.keys() - {"VcpBucketDown"}:
         for selector in selectors(RULES[name]["expr"]):
             prometheus.wait_for(selector)
-    for name in re.findall(r"`(vcp_\w+)`", MANUAL):
+    for name in re.findall(r"`(vcp_\w+)`", MANUAL + METRICS):
         prometheus.wait_for(f"{name} or {name}_count")
 
 
