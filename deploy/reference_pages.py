@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the reference pages of the programs from their --help.
+"""Writes the reference pages of the programs from their --help, and the list of endpoints from the
+OpenAPI document of vcpd.
 
     reference_pages.py BIN_DIR [DIRECTORY]
 
@@ -15,6 +16,7 @@ from pathlib import Path
 
 import help_text
 from help_text import Command, Option
+from openapi_document import Schema, served_document
 
 REFERENCE = Path(__file__).resolve().parents[1] / "docs/reference"
 NOTICE = "<!-- Generated from --help by deploy/reference_pages.py. Do not edit. -->"
@@ -58,16 +60,32 @@ gaps, and 124 after `--timeout`.
 | `https_proxy` and others | [proxies](../operating/nodes.md#reaching-the-coordinator) |""",
 }
 
+ENDPOINTS = """\
+<!-- Generated from the OpenAPI document by deploy/reference_pages.py. Do not edit. -->
+
+# Endpoints
+
+This page lists every endpoint of the REST API, with the [roles](rest.md) whose tokens may call it.
+Every `GET` endpoint also answers `HEAD`. The [guide](../guides/rest.md) has examples.
+
+A running coordinator describes each endpoint in full, with its parameters, bodies and responses.
+Open `/docs` in a browser, or download the OpenAPI 3.1 document. Neither needs a token.
+
+```sh
+curl -fsS "$VCP_SERVER/openapi.json" -o openapi.json
+```"""
+
 # An option that at least this many commands have is described at the top of the page.
 COMMON_USES = 10
 
-CODE = re.compile(r"((?<![\w-])--[a-z][a-z-]*|\bVCP_[A-Z_]+|\b(?:https?|postgresql)://[^\s),;]*)")
+CODE = re.compile(
+    r"(`[^`]+`|(?<![\w-])--[a-z][a-z-]*|\bVCP_[A-Z_]+|\b(?:https?|postgresql)://[^\s),;]*)")
 
 
 def prose(text: str) -> str:
     """Converts help text to Markdown, with flags, variables and URLs as code."""
     parts = CODE.split(text[:1].upper() + text[1:] if re.match(r"[a-z-]+ ", text) else text)
-    return "".join(f"`{part}`" if index % 2 else re.sub(r"[\\`*<\[|]", r"\\\g<0>", part)
+    return "".join(f"`{part.strip('`')}`" if index % 2 else re.sub(r"[\\`*<\[|]", r"\\\g<0>", part)
                    for index, part in enumerate(parts))
 
 
@@ -176,10 +194,29 @@ def render(program: Command) -> str:
     return "\n\n".join(filter(None, parts)) + "\n"
 
 
+def endpoint_row(method: str, path: str, operation: Schema) -> list[str]:
+    roles = [f"`{role}`" for choice in operation["security"] for role in choice["bearer"]]
+    return [f"`{method.upper()} {path}`", operation["summary"],
+            ", ".join(roles) or "no token needed"]
+
+
+def render_endpoints(document: Schema) -> str:
+    parts = [ENDPOINTS]
+    for topic in document["tags"]:
+        rows = [endpoint_row(method, path, operation)
+                for path, operations in document["paths"].items()
+                for method, operation in operations.items() if topic["name"] in operation["tags"]]
+        parts += [f"## {topic['name']}", topic["description"],
+                  table(["endpoint", "summary", "roles"], rows)]
+    return "\n\n".join(parts) + "\n"
+
+
 def main(bin_dir: str, directory: str | Path = REFERENCE) -> None:
     for name in INTRODUCTIONS:
         page = render(help_text.read(str(Path(bin_dir, name).absolute())))
         Path(directory, f"{name}.md").write_text(page, encoding="utf-8")
+    page = render_endpoints(served_document(Path(bin_dir).absolute()))
+    Path(directory, "endpoints.md").write_text(page, encoding="utf-8")
 
 
 if __name__ == "__main__":
