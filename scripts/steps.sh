@@ -13,13 +13,13 @@
 plain_steps=(build quick)
 # This is the order on a machine without verdicts. The sanitizers come early, so that a slow one
 # reaches them within the time limit.
-all_steps=(sources build quick api asan tsan slow tidy instructions compile fuzz package inference
-  vcp-build)
+all_steps=(sources site build quick api asan tsan slow tidy instructions compile fuzz package
+  inference vcp-build)
 long_steps=("${all_steps[@]}" costly repeats cmake suites browsers peers calls models learning wheels
   science scipy buckets surviving toolchain programs tools comparisons libraries workflows
   clusters conda release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
-required_steps=(sources build quick api)
+required_steps=(sources site build quick api)
 
 mesh_programs='vcpd vcp vcp-node'
 
@@ -27,6 +27,10 @@ mesh_programs='vcpd vcp vcp-node'
 
 step sources 'Format, linters and types'
 part - 1 tree check_sources
+
+# A page may link to any file.
+step site "The manual's site and its links"
+part - 2 tree run_pytest "$python" docs/site_suite.py
 
 step build 'The build'
 part - 3 tree build release quick_tests

@@ -30,6 +30,10 @@ unread clang_tidy .clang-tidy scripts/{check-tidy,unlinted.txt} @tool/clang-tidy
 unread manual docs/ SECURITY.md {,clients/python/,examples/}README.md \
   tests/{e2e,lib/tlog/vectors,lib/zk/data,lib/zk/peers}/README.md
 
+# These generate pages of the manual, or build and test its site.
+unread manual_tools deploy/{manual_site/,openapi_document.py,reference_pages.py} scripts/manual \
+  tests/e2e/docs/site_suite.py
+
 # These become test programs of their own. tests/lib also has data that black-box tests use.
 unread unit_tests tests/{cli,client,fuzz,load,model,node,rounds,scheduler,server,sim}/
 
@@ -82,7 +86,7 @@ unread version clients/python/pyproject.toml
 # These read the tree as a whole: they check it, pack it, or copy it for a reader of the manual.
 unread tree slurm checkouts
 
-unread plain tree runner linters clang_tidy manual
+unread plain tree runner linters clang_tidy manual manual_tools
 
 # Black-box tests of a mesh.
 unread mesh plain unit_tests benchmarks toolchain inference

@@ -18,7 +18,8 @@ from harness.tools.packages import succeed
 ROOT = Path(__file__).resolve().parents[3]
 PACKAGE = "clients/python/src/ambient_vcp"
 
-REQUIRED = "sources build quick api.*"
+REQUIRED = "sources site build quick api.*"
+WHOLE_TREE = "sources site build quick *.manual package release.build release.files"
 PACKAGE_SUITES = "science.numpy science.pandas scipy.scipy-* scipy.sklearn-*"
 VCP_BUILD = """vcp-build.comparisons vcp-build.threads comparisons.* libraries.*
     programs.comparisons tools.comparisons"""
@@ -93,9 +94,13 @@ def after_changing(checkout: Path, tmp_path: Path) -> Iterator[Callable[..., set
 
 
 def test_a_page_concerns_only_the_readers_of_the_manual(after_changing: Any) -> None:
-    readers = "sources build quick *.manual package release.build release.files"
     assert after_changing("docs/concepts.md", "docs/guides/scipy.md") == parts(
-        f"{readers} scipy.guide")
+        f"{WHOLE_TREE} scipy.guide")
+
+
+def test_the_site_concerns_only_the_readers_of_the_whole_tree(after_changing: Any) -> None:
+    assert after_changing("scripts/manual", "deploy/manual_site/*", "deploy/reference_pages.py",
+                          "tests/e2e/docs/site_suite.py") == parts(WHOLE_TREE)
 
 
 def test_the_server_and_other_commands_do_not_concern_the_sandbox(after_changing: Any) -> None:
