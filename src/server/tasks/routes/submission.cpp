@@ -197,8 +197,18 @@ void check_referee(Fields& fields, model::Verification& asked) {
   asked.adaptive = false;
 }
 
+/// `vcp` and the Python package take "refereed" for a mode, so people try it in the API too.
+void explain_refereed(Fields& fields) {
+  const auto given = fields.value("verification");
+  const auto mode = given ? given->find("mode") : std::nullopt;
+  if (!mode || mode->as_string() != "refereed") return;
+  fields.errors().add(json::pointer(fields.pointer("verification"), "mode"),
+                      R"(for a refereed quorum, give "mode": "quorum" and "referee": true)");
+}
+
 void check_verification(Fields& fields, TaskSpec& spec) {
   model::Verification& asked = spec.verification;
+  if (!fields.errors().empty()) explain_refereed(fields);
   if (asked.referee) check_referee(fields, asked);
   if (asked.agree > asked.max_replicas) {
     fields.errors().add(
