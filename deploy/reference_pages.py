@@ -57,7 +57,7 @@ gaps, and 124 after `--timeout`.
 | `VCP_MACHINE_CODE_DIR` | a further folder of [machine code](../operating/machine-code.md) |
 | `XDG_CACHE_HOME` | `vcp` keeps its caches in `ambient-vcp` there; by default `~/.cache` |
 | `NO_COLOR` | turns colours off |
-| `https_proxy` and others | [proxies](../operating/nodes.md#reaching-the-coordinator) |""",
+| `https_proxy` and others | [proxies](operating/nodes.md#connections) |""",
 }
 
 ENDPOINTS = """\
@@ -189,8 +189,11 @@ def render(program: Command) -> str:
                   "## Common options", "Each command says whether it takes these.",
                   options_table(described),
                   "## Commands", commands_table(program)]
-    for command in program.descendants():
-        parts += command_section(command, described)
+    for topic in program.subcommands:
+        # Readers of `vcp receipts` are not sent to another group of commands, such as `vcp fl`.
+        known = described.copy() if topic.subcommands else described
+        for command in (topic, *topic.descendants()):
+            parts += command_section(command, known)
     return "\n\n".join(filter(None, parts)) + "\n"
 
 

@@ -14,7 +14,7 @@ namespace vcp::load {
 /// Returns a sentence about each outage that these requests have met.
 [[nodiscard]] std::vector<std::string> describe_outages(const Recorder& recorder);
 
-/// Returns all figures. docs/operating/load-tests.md names the members.
+/// Returns all figures. docs/reference/operating/load-reports.md names the members.
 [[nodiscard]] std::string to_json(const Run& run);
 
 /// Returns JUnit XML, with a test case for the run, each kind of request and each threshold.

@@ -233,7 +233,7 @@ void add_check(const Group& sets_or_tasks, bool is_set) {
                                              "then repair the results that are in doubt, and the "
                                              "later stages; exit with 0 if none is left");
   verb->add_flag("--cancel", arguments->cancel,
-                 "instead, cancel the check if it is running, and show what it has found")
+                 "cancel the check if it is running, and show what it has found")
       ->excludes(repair);
 }
 

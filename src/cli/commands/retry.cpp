@@ -258,7 +258,7 @@ void add_sets_retry(const Group& sets) {
                arguments, retry);
   declare_dependents(*verb, *arguments);
   verb->add_flag("--suspect", arguments->suspect,
-                 "instead, repair the results that rest on a node that was caught later, wait for "
+                 "repair the results that rest on a node that was caught later instead, wait for "
                  "the end, and say how many changed");
   declare_choice(*verb, arguments->options);
   declare(*verb, arguments->options);

@@ -288,8 +288,8 @@ Result<> print_output(const SetItem& item) {
 
 void declare(CLI::App& app, SetTarget& target) {
   auto* csv = app.add_option("--csv", target.csv,
-                             "write the outputs to this CSV file, one row per task; the members of "
-                             "a JSON object get columns")
+                             "write the outputs to this CSV file, one row per task, or per item if "
+                             "a model ran; the members of a JSON object get columns")
                   ->type_name("FILE");
   app.add_option("-o,--out", target.folder,
                  "write the outputs to this folder, with the files that the tasks have kept")

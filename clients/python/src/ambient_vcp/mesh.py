@@ -320,7 +320,8 @@ class AsyncMesh:
     ) -> Any:
         """A decorator that runs a function on nodes. `time_limit` and `options` are as for
         `run`. With `exact=True`, results keep their tuples and dictionary keys.
-        `python_version` is as for the mesh. `returns_paths=True` spares a call that returns a
+        `python_version` and `compare` are as for the mesh, and `packages` names pure Python
+        packages that the function imports. `returns_paths=True` spares a call that returns a
         `Path` a second run. With `stdout=True`, what a call prints is part of its verified result,
         and is written to standard output here.
 

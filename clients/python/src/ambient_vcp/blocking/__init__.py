@@ -230,8 +230,10 @@ class Mesh(_Blocking[AsyncMesh]):
     ) -> Any:
         """A decorator that runs a function on nodes: see Function. `time_limit` and `options`
         are as for `run`. With `exact=True`, results keep their tuples and dictionary keys.
-        `python_version` is as for the mesh. With `stdout=True`, what a call prints is part of its
-        verified result, and is written to standard output here.
+        `python_version` and `compare` are as for the mesh, and `packages` names pure Python
+        packages that the function imports. `returns_paths=True` spares a call that returns a
+        `Path` a second run. With `stdout=True`, what a call prints is part of its verified result,
+        and is written to standard output here.
 
         An argument that is marked with `ambient_vcp.send(path)` brings its file or folder along.
         With `out=FOLDER`, the files that a call writes are in that folder when it returns."""
