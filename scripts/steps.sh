@@ -82,9 +82,9 @@ part tiny 4 'model_suite with_tab' test_models 'vcp tab_core' models/{tiny,tiny/
 step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
 generated=(toolchain/{driver,headers,libc,linking,openmp,order,pointers,processor,torture,vectors}_suite.py)
 threaded=(toolchain/threads/{pausing,waiting}_suite.py)
-part projects 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
+part projects 2 'vcp_build with_its_package' \
   test_toolchain vcp toolchain/build_suite.py
-part recipes 2 'vcp_build !deploy/release/toolchain.sh !docs/guides/existing-programs.md' \
+part recipes 2 'vcp_build with_its_package' \
   test_toolchain vcp toolchain/recipes_suite.py
 part comparisons 6 vcp_build test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
 part threads 4 vcp_build test_toolchain vcp "${threaded[@]}"
@@ -126,7 +126,7 @@ part text 6 model_suite test_models vcp models/text_suite.py
 part tensors 2 model_suite test_models vcp models/{tensors,weights}_suite.py
 part operators 2 'model_suite with_tab' test_models 'vcp tab_core' models/operators/standard_suite.py
 part mesh 8 'mesh !clients/inference/' test_models "$mesh_programs" models/test_real_models.py
-part clients 7 'guide !docs/guides/models.md' test_models all models/clients_suite.py
+part clients 7 'guide !docs/guides/models.md !docs/pictures/page.png' test_models all models/clients_suite.py
 
 step learning "Federated learning with PyTorch and Flower's quickstarts"
 part flower 8 'mesh !@setting/VCP_FLOWER' test_with_flower learning/quickstart_suite.py

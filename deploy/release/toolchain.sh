@@ -14,7 +14,7 @@ make_toolchain_package() {
   basename "$sysroot" >"$home/sysroot/version" # The cached libraries of its users depend on this.
   rm -rf "$home"/sysroot/{finished,python/__pycache__}
   ln -s ../share/vcp-build/vcp-build "$tree/usr/bin"
-  cp "$root/docs/guides/existing-programs.md" "$doc"
+  cp "$root"/docs/{guides/existing-programs,reference/{vcp-build,exec}}.md "$doc"
   cat "$root/LICENSE" "$sysroot"/licenses/* >"$doc/copyright"
   cat >"$tree/DEBIAN/control" <<END
 Package: vcp-build

@@ -132,5 +132,9 @@ unread vcp_build sandbox with_pytest inference !tests/e2e/toolchain/
 # The comparisons of the inference program. Its build shares nothing with the interpreters.
 unread model_suite sandbox with_pytest toolchain interpreters !tests/e2e/models/
 
+# Adds what goes into vcp-build's package to a test of it.
+unread with_its_package !deploy/release/toolchain.sh !docs/guides/existing-programs.md \
+  !docs/reference/{exec,vcp-build}.md
+
 # Adds what a tab needs to a test of the sandbox. Its core is built from src/lib.
 unread with_tab !web/tab/ !@tool/{chromium,firefox-esr}
