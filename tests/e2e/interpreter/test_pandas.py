@@ -8,6 +8,7 @@ import hashlib
 import importlib
 import io
 import pickle
+import sys
 import warnings
 from pathlib import Path
 
@@ -95,6 +96,24 @@ def evaluate(expression, df):
 def test_values_warnings_and_errors_are_those_of_native_pandas(mesh, pd, frame, expression):
     found = mesh.function(evaluate, exact=True)(expression, frame)
     assert_same(pd, found, evaluate(expression, frame), **TOLERANCE)
+
+
+@pytest.mark.filterwarnings("ignore:evaluate uses eval", "error:.*compared:ambient_vcp.MeshWarning")
+def test_a_comparison_raises_no_false_alarm(mesh, np, pd, frame):
+    compared = mesh.function(evaluate, exact=True, compare=len(CASES))
+    assert len(list(compared.map(CASES, [frame] * len(CASES)))) == len(CASES)
+    frames = example_frames(np, pd)
+    assert len(mesh.function(lambda value: value, compare=1)(frames)) == len(frames)
+
+
+def test_a_comparison_shows_the_cell_that_differs(mesh, np, pd):
+    def systems():
+        return pd.DataFrame({"n": [1, 2], "system": ["any", sys.platform]})
+
+    with pytest.raises(ambient_vcp.ResultsDiffer, match=r"\['system'\]\.iloc\[1\] is 'wasi'"):
+        mesh.function(systems, compare=1)()
+    with pytest.raises(ambient_vcp.ResultsDiffer, match=r"result\[1, 0\] is 4 on a node and 5"):
+        mesh.function(lambda: np.array([[1], [len(sys.platform)]]), compare=1)()
 
 
 def test_a_frame_as_an_argument_chooses_the_interpreter(mesh, np, pd):

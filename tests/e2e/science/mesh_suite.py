@@ -10,7 +10,17 @@ import numpy as np
 import pytest
 import sklearn
 from scipy import integrate, optimize, sparse, stats
-from sklearn import base, cluster, ensemble, linear_model, neighbors, pipeline, preprocessing, svm
+from sklearn import (
+    base,
+    cluster,
+    ensemble,
+    linear_model,
+    neighbors,
+    pipeline,
+    preprocessing,
+    svm,
+    tree,
+)
 from sklearn.exceptions import ConvergenceWarning, FitFailedWarning
 from sklearn.model_selection import (
     GridSearchCV,
@@ -67,6 +77,28 @@ def test_estimators_that_nodes_fit_answer_here_as_they_do_there(mesh):
     for (model, there), (_, data, _) in zip(found, cases, strict=True):
         assert_equal(answers(model, data), there, repr(model), CLOSE)
     assert np.isnan(found[-1][0].cv_results_["mean_fit_time"]).all()
+
+
+def fitted(model, data, target):
+    seeds = {name: 0 for name in model.get_params() if name.endswith("random_state")}
+    with warnings.catch_warnings(action="ignore"):
+        return model.set_params(**seeds).fit(data, target)
+
+
+@pytest.mark.parametrize("name", [*COMPILED, "columns", "frames", "grid"])
+def test_a_comparison_accepts_a_fitted_estimator(mesh, name):
+    model, data, target = (COMPILED | COMPOSED)[name]
+    compared = mesh.function(fitted, exact=True, compare=1)
+    assert type(compared(base.clone(model), data, target)) is type(model)
+
+
+def test_a_comparison_looks_into_an_estimator(mesh):
+    def fit(model):
+        return model.fit(X, A * len(sys.platform))
+
+    for model in linear_model.Ridge(), tree.DecisionTreeRegressor(random_state=0):
+        with pytest.raises(ambient_vcp.ResultsDiffer, match=r"result\.(coef_|tree_)"):
+            mesh.function(fit, exact=True, compare=1)(model)
 
 
 def test_a_fitted_estimator_is_a_global_like_any_other(mesh):
