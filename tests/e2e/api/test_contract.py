@@ -52,7 +52,7 @@ def is_in_history(commit: str) -> bool:
 @pytest.mark.parametrize("release", earlier_releases())
 def test_an_earlier_release_has_its_contract_store_and_commit(release: str) -> None:
     tests = ROOT / "tests/e2e"
-    advice = "see 'Make a release' in docs/internals/contributing.md"
+    advice = "see 'Prepare a release' in docs/internals/contributing.md"
     assert tests / f"contract/{release}.json.gz" in RELEASES, f"no contract; {advice}"
     stores = [tests / f"stores/{release}.tar.gz", tests / f"stores/meshes/{release}.tar.xz"]
     assert any(store.exists() for store in stores), f"no store; {advice}"

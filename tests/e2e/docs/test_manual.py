@@ -25,19 +25,6 @@ def reader(programs, start_daemon, start_node, tmp_path):
     return Reader(programs, start_daemon(), start_node, tmp_path)
 
 
-def prepare_verification(reader):
-    reader.has_python_package()
-    reader.has_another_node("second")
-
-
-PREPARE = {
-    "docs/guides/many-tasks.md": Reader.has_python_package,
-    "docs/guides/receipts.md":
-        lambda reader: reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body),
-    "docs/guides/verification.md": prepare_verification,
-}
-
-
 def has_examples(page):
     return any(block.marker != "not run" for block in pages.blocks(page))
 
@@ -45,8 +32,7 @@ def has_examples(page):
 @pytest.mark.parametrize("page", [page for page in contents.QUICK
                                   if page != TUTORIAL and has_examples(page)])
 def test_the_examples_work(reader, page):
-    if page in PREPARE:
-        PREPARE[page](reader)
+    reader.has_python_package()
     reader.follow(page)
 
 

@@ -10,7 +10,7 @@ import pytest
 from harness.fakes.receiver import packages_of_the_service
 from harness.tools.interpreters import javascript_interpreter, python_interpreter
 from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
-from harness.tools.snarkjs import powers_of_tau, snarkjs_program
+from harness.tools.snarkjs import snarkjs_program
 from harness.wait import eventually
 from manual import contents
 from manual.pages import ROOT
@@ -38,7 +38,6 @@ def give_python_interpreter(reader):
     interpreter = python_interpreter()
     reader.has("clients/python/src/ambient_vcp/python.wasm", interpreter)
     reader.env["VCP_PYTHON"] = str(interpreter)  # Only Debian 12's tools give the pinned bytes.
-    return interpreter
 
 
 def test_every_slow_page_has_a_test():
@@ -67,7 +66,6 @@ def test_the_readme_of_the_python_package(reader):
 def test_replaying(reader):
     give_python_interpreter(reader)
     reader.has_python_package()
-    reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body)
     reader.follow("docs/guides/replaying.md")
 
 
@@ -79,15 +77,7 @@ def test_writing_programs(reader):
 
 def test_python(reader):
     give_wheels(reader)
-    interpreter = give_python_interpreter(reader)
-    succeed(reader.checkout / "build/release/bin/vcp", "modules", "add", interpreter,
-            "--name", "python", env=reader.env)
-
-    # The repository to install from.
-    for arguments in (["init"], ["add", "clients"], ["commit", "-m", "Begin"]):
-        succeed("git", "-c", "user.name=reader", "-c", "user.email=reader@example.org", *arguments,
-                cwd=reader.checkout, env=reader.env)
-    reader.replacements["/srv/ambient-vcp"] = reader.checkout
+    give_python_interpreter(reader)
     reader.compares_calls()
     reader.follow("docs/guides/python.md")
 
@@ -127,13 +117,11 @@ def test_checking_rounds(reader):
 def test_proving(reader):
     reader.add_to_path(snarkjs_program().parent)
     reader.has_circuit()
-    reader.has("input.json", '{"a": 3, "b": 11}')
     reader.follow("docs/guides/proving.md")
 
 
 def test_circuits(reader):
     reader.add_to_path(snarkjs_program().parent)
-    reader.has("powers.ptau", powers_of_tau())
     reader.follow("docs/guides/circuits.md")
 
 

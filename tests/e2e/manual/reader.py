@@ -25,7 +25,6 @@ class Reader:
     def __init__(self, programs, daemon, start_node, directory):
         start_node(daemon, node_id="quickstart", args=SHARING)
         self.daemon = daemon
-        self._start_node = start_node
         self.checkout = directory / "ambient-vcp"
         self.home = directory / "home"
         self.home.mkdir()
@@ -56,10 +55,6 @@ class Reader:
                              "circuit_js/circuit.wasm": "product.wasm",
                              "verification_key.json": "verification_key.json"}.items():
             self.has(name, zk.file("product", source))
-
-    def has_another_node(self, name, *args):
-        """Adds a node with these flags to the quickstart's mesh."""
-        self._start_node(self.daemon, node_id=name, args=args)
 
     def has_python_package(self):
         """Stands in for `pip install ./clients/python` on pages that only mention it."""
