@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Unit tests, fuzz targets and benchmarks. docs/internals/contributing.md lists the ctest labels.
+# Unit tests, fuzz targets and benchmarks.
 
 add_custom_target(quick_tests) # what the entries with the label `quick` run
 add_custom_target(unit_tests)

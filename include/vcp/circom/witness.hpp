@@ -14,7 +14,7 @@
 #include "vcp/wasm/module_info.hpp"
 
 // Computes witnesses by running circom 2's witness calculators (the `.wasm` from `circom --wasm`)
-// in the sandbox. docs/guides/proving.md describes the inputs and the calls.
+// in the sandbox. docs/reference/proof-formats.md describes the inputs.
 
 namespace vcp::circom {
 

@@ -19,7 +19,7 @@
 #include "vcp/zk/receipts.hpp"
 
 // Reads and verifies circuits and proofs in the formats of common tools and zkVMs, from the JSON of
-// a request to a readable verdict. docs/reference/proof-formats.md specifies each format.
+// a request to a readable verdict. docs/reference/proof-formats.md says what is accepted.
 
 namespace vcp::zk {
 

@@ -14,8 +14,8 @@
 #include "vcp/base/result.hpp"
 #include "vcp/zk/groth16.hpp"
 
-// Creates Groth16 proofs from circom and snarkjs files. docs/internals/groth16.md gives the
-// formulas, and explains what is secret and what timing reveals.
+// Creates Groth16 proofs from circom and snarkjs files. docs/internals/groth16.md explains what is
+// secret and what timing reveals.
 
 namespace vcp::zk {
 

@@ -220,7 +220,8 @@ void add_blobs_rm(const Group& blobs) {
   CLI::Option* const orphaned =
       add_selector(*removal, "--orphaned", "delete blobs whose tasks have all been deleted");
   add_selector(*removal, "--unused",
-               "delete orphaned blobs, and blobs that no task has used since their upload")
+               "delete orphaned blobs, and blobs that no task has used since their upload, even "
+               "those of a submission that is under way")
       ->excludes(orphaned);
 }
 

@@ -195,7 +195,8 @@ void add_transcribe(const Group& models) {
         return run_model_job(s, given);
       });
   const auto& [app, arguments] = command;
-  declare_items(command, "recordings", "WAV, FLAC, MP3, M4A and Ogg files");
+  declare_items(command, "recordings",
+                "WAV, FLAC, MP3, M4A, AAC, Ogg, AIFF or CAF files, or videos");
   app.add_option("--language", arguments.language, "the language, such as en (default: detect it)")
       ->type_name("CODE")
       ->check(check_utf8);

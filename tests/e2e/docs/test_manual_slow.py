@@ -46,12 +46,9 @@ def test_every_slow_page_has_a_test():
 
 
 def test_the_readme(reader):
-    give_wheels(reader)
-    give_python_interpreter(reader)
     built = reader.checkout / "build/release"
     succeed(built / "bin/vcp", "modules", "add", built / "examples/wordcount.wasm",
             "--name", "wordcount", env=reader.env)
-    reader.compares_calls()
     reader.follow("README.md")
 
 

@@ -13,7 +13,7 @@
 
 namespace vcp::zk {
 
-/// The binary encodings of a point. docs/reference/proof-formats.md specifies each.
+/// The binary encodings of a point.
 enum class PointFormat : std::uint8_t {
   words,                ///< EIP-197 and gnark's raw form: big-endian, c1 before c0
   gnark_compressed,     ///< big-endian x, c1 before c0, flags in the first two bits
