@@ -189,7 +189,7 @@ class AsyncModels:
         program: Program = PROGRAM,
         **options: Any,
     ) -> list[Transcript]:
-        """Turns WAV, FLAC, MP3, M4A or Ogg recordings into text. A list has their paths or bytes.
+        """Turns recordings or the sound of videos into text. A list has their paths or bytes.
         `language` is a code such as "en"; by default it is detected. `translate` gives English."""
         argv = ["transcribe", *_options(language=language), *(["--translate"] if translate else [])]
         job = Job.of(argv, model, program, options)
