@@ -256,9 +256,15 @@ def test_a_task_that_exceeds_a_limit_is_not_compared(mesh):
             mesh.function(compare=1, limits={"output_bytes": 5})(lambda: "x" * 100)()
 
 
-def test_a_module_that_only_nodes_have_is_no_difference(mesh):
+@pytest.mark.parametrize("is_optional", [False, True])
+def test_a_module_that_only_nodes_have_is_no_difference(mesh, is_optional):
     def imports():
-        return __import__("absent_here").value if is_here() else 1
+        try:
+            return __import__("absent_here").value if is_here() else 1
+        except ImportError as error:
+            if is_optional:
+                raise ImportError("an optional dependency is missing") from error
+            raise
 
     with pytest.warns(MeshWarning, match="nothing was compared.*lacks the module absent_here"):
         assert mesh.function(compare=1)(imports)() == 1

@@ -96,6 +96,27 @@ def test_arrays(np):
     assert found(np.zeros((0, 2)), np.zeros((0, 2))) is None
 
 
+def test_rounding_of_large_elements_excuses_only_small_differences(np):
+    assert found(np.array([1, 1e-17]), np.array([1, -1e-17])) is None
+    assert found(np.array([1, 1e-17]), np.array([1, -1e-17]), 1e-12) == "result[1]: 1e-17, -1e-17"
+    assert found(*(np.array([2e8, it], "f4") for it in (40, 36))) == "result[1]: 40.0, 36.0"
+
+
+def test_categories_attributes_and_nullable_floats(pd):
+    def grades(order, ordered=True):
+        return pd.Series(["a"], dtype=pd.CategoricalDtype(list(order), ordered))
+
+    assert found(grades("ab"), grades("ba")) == "result.dtype.categories[0]: 'a', 'b'"
+    assert found(grades("ab"), grades("ab", False)) == "result.dtype.ordered: True, False"
+    noted = grades("ab")
+    noted.attrs["unit"] = "m"
+    assert found(noted, grades("ab")) == "result.attrs['unit']: 'm', missing"
+    close, far = ([pd.Series([None, it], dtype="Float32") for it in (1, other)]
+                  for other in (1.000001, 1.5))
+    assert (found(*close), found(*far)) == (None, "result.iloc[1]: 1.0, 1.5")
+    assert found(pd.Series([1]), pd.Series([1.0])) == "result.dtype: int64, float64"
+
+
 def test_tables(np, pd):
     frame = pd.DataFrame({"name": ["a", None], "mean": [0.3, np.nan]})
     assert found(frame, frame.assign(mean=[0.1 + 0.2, np.nan]).astype({"name": object})) is None

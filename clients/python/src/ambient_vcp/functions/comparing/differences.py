@@ -23,8 +23,9 @@ from ..reducing import reduced
 
 RELATIVE = {2: 1e-2, 4: 1e-4, 8: 1e-9}  # the default tolerance, by the bytes of a float
 # The rounding errors of an array's small elements stem from its large ones. So each may be off by
-# this many units in the last place of the largest.
-ROUNDINGS = 8
+# this many units in the last place of the largest. The limit keeps one huge element, such as a fill
+# value, from hiding real differences in the others.
+ROUNDINGS, MAX_ROUNDING = 8, 1e-3
 CONTEXT = 30  # the characters that are shown before and after a difference in a long text
 # The values of these modules have a `repr` that shows more than `==` compares, such as a time zone.
 SHOWN_IN_FULL = ("datetime", "decimal", "fractions", "pathlib", "uuid", "zoneinfo")
@@ -199,41 +200,65 @@ class _Walk:
         a, b = (it.astype(numpy.promote_types(it.dtype, float)) for it in (a, b))
         size = numpy.maximum(abs(a), abs(b))
         size = numpy.where(numpy.isfinite(size), size, 0)
-        floor = ROUNDINGS * float(numpy.finfo(kind).eps) * size.max(initial=0) if relative else 0
+        floor = 0.0
+        if relative >= Tolerance().relative_for(kind.itemsize):
+            rounding = float(numpy.finfo(kind).eps) * size.max(initial=0)
+            floor = min(ROUNDINGS * rounding, MAX_ROUNDING)
         allowed = numpy.maximum(relative * size, max(floor, self._tolerance.absolute))
         return equal | (abs(a - b) <= allowed)
 
     def _pandas(self, place: str, a: Any, b: Any) -> Iterator[Difference]:
-        """Compares labels and values. Their types are left out, since the defaults for text and
-        times depend on the version of pandas."""
+        """Compares labels, values and categories. Other types are left out, since the defaults for
+        text and times depend on the version of pandas."""
         pandas = sys.modules["pandas"]
+        if isinstance(a, (pandas.DataFrame, pandas.Series)):
+            yield from self.values(f"{place}.attrs", a.attrs, b.attrs)
         if isinstance(a, pandas.DataFrame):
             yield from self._columns(f"{place}.columns", a.columns, b.columns)
             yield from self._columns(f"{place}.index", a.index, b.index)
             for at, label in enumerate(a.columns):
-                column = f"{place}[{shown([label])}].iloc"
+                column = f"{place}[{shown([label])}]"
                 yield from self._columns(column, a.iloc[:, at], b.iloc[:, at])
         elif isinstance(a, pandas.Series):
             yield from self.values(f"{place}.name", a.name, b.name)
             yield from self._columns(f"{place}.index", a.index, b.index)
-            yield from self._columns(f"{place}.iloc", a, b)
+            yield from self._columns(place, a, b)
         elif isinstance(a, (pandas.Index, pandas.api.extensions.ExtensionArray)):
             yield from self._columns(place, a, b)
         elif repr(a) != repr(b):
             yield Difference(place, repr(a), repr(b))
 
     def _columns(self, place: str, a: Any, b: Any) -> Iterator[Difference]:
-        numpy, pandas = sys.modules["numpy"], sys.modules["pandas"]
+        pandas = sys.modules["pandas"]
         if isinstance(a, pandas.Index):
             yield from self._items(f"{place}.names", [*a.names], [*b.names])
-        kinds = {it.dtype.kind if isinstance(it.dtype, numpy.dtype) else "O" for it in (a, b)}
-        if len(a) == len(b) and kinds <= set("biufc"):
-            yield from self._arrays(place, a.to_numpy(), b.to_numpy())
-            return
-        cells = (
-            [None if pandas.isna(cell) is True else cell for cell in it.tolist()] for it in (a, b)
-        )
-        yield from self._items(place, *cells)
+        if all(isinstance(it.dtype, pandas.CategoricalDtype) for it in (a, b)):
+            kind, first, second = f"{place}.dtype", a.dtype, b.dtype
+            yield from self.values(f"{kind}.ordered", first.ordered, second.ordered)
+            yield from self._columns(f"{kind}.categories", first.categories, second.categories)
+        cells = f"{place}.iloc" if isinstance(a, pandas.Series) else place
+        first, second = _numbers_of(a), _numbers_of(b)
+        if len(a) != len(b) or first is None or second is None:
+            yield from self._items(cells, _cells_of(a), _cells_of(b))
+        elif first.dtype.kind != second.dtype.kind:
+            yield Difference(f"{place}.dtype", str(a.dtype), str(b.dtype))
+        else:
+            yield from self._arrays(cells, first, second)
+
+
+def _numbers_of(column: Any) -> Any:
+    """Returns a column as an array, whose type decides the tolerance, or None if it has none."""
+    numpy = sys.modules["numpy"]
+    if isinstance(column.dtype, numpy.dtype):
+        return column.to_numpy() if column.dtype.kind in "biufc" else None
+    nullable = getattr(column.dtype, "numpy_dtype", None)
+    is_of_floats = nullable is not None and nullable.kind == "f"
+    return column.to_numpy(nullable, na_value=math.nan) if is_of_floats else None
+
+
+def _cells_of(column: Any) -> list[Any]:
+    is_missing = sys.modules["pandas"].isna
+    return [None if is_missing(cell) is True else cell for cell in column.tolist()]
 
 
 def _texts(place: str, a: Any, b: Any) -> Iterator[Difference]:

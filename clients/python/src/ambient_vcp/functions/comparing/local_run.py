@@ -144,7 +144,9 @@ def _excuse(error: BaseException, folder: Path, has_returned: bool) -> str:
     # A TypeError refuses a value. Any other error means that its package has another version here.
     if has_returned and not isinstance(error, TypeError):
         return f"its local result cannot be converted: {type(error).__name__}: {error}"
-    if isinstance(error, ModuleNotFoundError):
-        return f"its local run lacks the module {error.name}"
+    # A package such as pandas raises its own ImportError for an optional module.
+    for each in (error, error.__context__) if isinstance(error, ImportError) else ():
+        if isinstance(each, ModuleNotFoundError):
+            return f"its local run lacks the module {each.name}"
     path = str(error.filename) if isinstance(error, OSError) else ""
     return f"its local run lacks {path}" if workspace.is_place_on_nodes(folder, path) else ""
