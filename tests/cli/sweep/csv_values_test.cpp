@@ -66,6 +66,7 @@ TEST(ReadNumbers, WarnsWhereADecimalCommaMayBeAList) {
   expect_table("a\tb\n64,32\tx\n", "64.32|", warning);
   expect_table("a\n64,32\n2\n", "64.32|2|", warning);
   expect_table("a;b\n64,32;0.5\n", "64.32|", warning);
+  expect_table("a;b\n64,32;1\nwide;2\ndeep;3\n", "64.32|wide|deep|", warning);
   expect_table("a\n1,5E-05\n", "1.5E-05|", "line 2: a '1,5E-05' is read");
 }
 

@@ -136,7 +136,16 @@ std::string line_of(const Csv& csv, std::size_t row) {
 struct CommaEvidence {
   bool table_has_points = false;
   bool column_has_lists = false;
+  bool column_is_text = false;
 };
+
+bool is_mostly_text(const Csv& csv, std::size_t column) {
+  const auto texts = std::ranges::count_if(csv.rows, [column](const auto& cells) {
+    const std::string& cell = cells[column];
+    return !cell.empty() && !is_plain_number(cell) && !has_decimal_comma(cell);
+  });
+  return 2 * texts > std::ssize(csv.rows);
+}
 
 /// Returns the reason why a cell cannot be interpreted, or "" if it can.
 std::string number_flaw(const std::string& cell, char separator) {
@@ -160,7 +169,8 @@ std::string read_number(std::string& cell, const Csv& csv, CommaEvidence evidenc
     const std::string written = cell;
     std::ranges::replace(cell, ',', '.');
     // Locales with a decimal comma use the semicolon as their separator.
-    if (csv.separator == ';' && csv.names.size() > 1 && !evidence.table_has_points) return {};
+    const bool is_doubted = evidence.table_has_points || evidence.column_is_text;
+    if (csv.separator == ';' && csv.names.size() > 1 && !is_doubted) return {};
     return "'" + written + "' is read as the number " + cell +
            "; write numbers with a point, and lists in quotes in a table separated by commas";
   }
@@ -342,6 +352,7 @@ Result<std::vector<std::string>> read_numbers(Csv& csv) {
   for (std::size_t column = 0; column < csv.names.size(); ++column) {
     evidence.column_has_lists = std::ranges::any_of(
         csv.rows, [column](const auto& cells) { return is_number_list(cells[column]); });
+    evidence.column_is_text = is_mostly_text(csv, column);
     bool warned = false;
     for (std::size_t row = 0; row < csv.rows.size(); ++row) {
       const std::string doubt = read_number(csv.rows[row][column], csv, evidence);
