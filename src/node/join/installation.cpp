@@ -107,7 +107,8 @@ Result<> Installation::check_is_of_this_machine() const {
       "the node in " + folder_.string() +
           " joined on another machine. If this disk is a clone, run `" + command("leave --force") +
           "`, which removes only the copy, and join again. If the machines share the folder, join "
-          "with --data-dir and --node-id. If the node has moved here for good, delete " +
+          "with --data-dir and --node-id. If this machine was renamed, or the node has moved here "
+          "for good, delete " +
           mark_file().string());
 }
 

@@ -41,7 +41,9 @@ Result<> Dependencies::check(const TaskSpec& spec, bool is_retry) const {
       return fail_field(pointer, "there is no such task or set");
     }
     if (has_failed(before) && after.needs_success_of(before)) {
-      return fail_field(pointer, "has ended without completing");
+      return fail_field(pointer, before.to_string() +
+                                     " has ended without completing; retry it, or set "
+                                     "after_failure to run to use what it has produced");
     }
     if (!spec.set || !is_open(before)) continue;
     if (before == own_set) {

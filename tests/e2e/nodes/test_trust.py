@@ -196,7 +196,7 @@ def test_a_wrong_verification_is_refused(client, verification, pointer):
 def test_the_mode_refereed_is_refused_with_its_real_form(client):
     body = tasks.body(tasks.upload(client, modules.echo()), verification={"mode": "refereed"})
     refusal = client.post("tasks", json=body).json()
-    assert '"mode": "quorum" and "referee": true' in refusal["errors"][-1]["detail"]
+    assert '"mode": "quorum" and "referee": true' in refusal["detail"]
 
 
 # --- auto ---------------------------------------------------------------------------------------

@@ -208,7 +208,6 @@ void explain_refereed(Fields& fields) {
 
 void check_verification(Fields& fields, TaskSpec& spec) {
   model::Verification& asked = spec.verification;
-  if (!fields.errors().empty()) explain_refereed(fields);
   if (asked.referee) check_referee(fields, asked);
   if (asked.agree > asked.max_replicas) {
     fields.errors().add(
@@ -289,6 +288,7 @@ void set_order(Fields& fields, const Sources& sources, Submission& submission) {
 
 void read_task(Fields& fields, Submission& submission) {
   Sources sources;
+  explain_refereed(fields);  // The first error becomes the summary.
   protocol::read_members(fields, submission.spec, sources);
   check_input(fields);
   if (submission.spec.type == TaskType::zk_proof) {
