@@ -55,6 +55,8 @@ def found(first, second, tolerance=None):
     (Colour.RED, Colour.BLUE, "result: RED, BLUE"),
     (Decimal("1.0"), Decimal("1.00"), "result: Decimal('1.0'), Decimal('1.00')"),
     ("x" * 99 + "a", "x" * 99 + "b", f"result[69:129]: '{'x' * 30}a', '{'x' * 30}b'"),
+    (slice(1, 2), slice(1, 3), "result.stop: 2, 3"),
+    (slice(1, 2), slice(1, 2), None),
     ({"a": 1, "b": 2}, {"b": 2, "a": 1}, None),
     ({float("nan"): 0.1 + 0.2}, {float("nan"): 0.3}, None),
     ({(1, 0.1 + 0.2), (2, 0.1 + 0.7)}, {(2, 0.8), (1, 0.3)}, None),

@@ -32,7 +32,20 @@ from sklearn.model_selection import (
 
 import ambient_vcp
 from harness.tools.interpreters import sklearn_interpreter
-from science.cases import COMPILED, COMPOSED, FRAME, A, B, T, X, Y, answers, assert_equal, columns
+from science.cases import (
+    COMPILED,
+    COMPOSED,
+    FRAME,
+    SCIPY,
+    A,
+    B,
+    T,
+    X,
+    Y,
+    answers,
+    assert_equal,
+    columns,
+)
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
 
@@ -85,11 +98,21 @@ def fitted(model, data, target):
         return model.set_params(**seeds).fit(data, target)
 
 
-@pytest.mark.parametrize("name", [*COMPILED, "columns", "frames", "grid"])
+# HDBSCAN breaks ties in another way on nodes, which is a real difference.
+@pytest.mark.parametrize("name", [*sorted({*COMPILED} - {"hdbscan"}), "columns", "frames",
+                                  "given splits", "stacking", "process", "counts", "target"])
 def test_a_comparison_accepts_a_fitted_estimator(mesh, name):
     model, data, target = (COMPILED | COMPOSED)[name]
     compared = mesh.function(fitted, exact=True, compare=1)
     assert type(compared(base.clone(model), data, target)) is type(model)
+
+
+@pytest.mark.parametrize("name", ["minimize", "linprog", "RK45", "t-test", "summaries", "gamma",
+                                  "kde", "cubic", "csr_array", "dok_matrix"])
+def test_a_comparison_accepts_an_object_of_scipy(mesh, name):
+    make, _ = SCIPY[name]
+    compared = mesh.function(make, exact=True, compare=1, compare_tolerance=(1e-6, 1e-6))
+    assert type(compared()) is type(make())
 
 
 def test_a_comparison_looks_into_an_estimator(mesh):

@@ -29,6 +29,7 @@ ROUNDINGS, MAX_ROUNDING = 8, 1e-3
 CONTEXT = 30  # the characters that are shown before and after a difference in a long text
 # The values of these modules have a `repr` that shows more than `==` compares, such as a time zone.
 SHOWN_IN_FULL = ("datetime", "decimal", "fractions", "pathlib", "uuid", "zoneinfo")
+ADDRESSES = ("_stop_words_id",)  # scikit-learn's vectorizers keep the address of an object here.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -90,6 +91,9 @@ class _Walk:
         elif kind in (int, bool, range):
             if a != b:
                 yield Difference(place, shown([a]), shown([b]))
+        elif kind is slice:
+            for name in ("start", "stop", "step"):
+                yield from self.values(f"{place}.{name}", getattr(a, name), getattr(b, name))
         elif isinstance(a, enum.Enum):
             yield Difference(place, str(a._name_), str(b._name_))
         elif inspect.isroutine(a):  # SciPy's objects have their own methods as attributes.
@@ -127,7 +131,7 @@ class _Walk:
         elif home == "builtins":  # Classes and sentinels are equal only if identical.
             yield Difference(place, repr(a), repr(b))
         if home not in ("builtins", "numpy", "pandas"):
-            yield from self._members(place, ".{}", state_of(a), state_of(b))
+            yield from self._members(place, ".{}", _attributes(a), _attributes(b))
 
     def _items(self, place: str, a: list[Any], b: list[Any]) -> Iterator[Difference]:
         for index, pair in enumerate(zip(a, b, strict=False)):
@@ -269,6 +273,10 @@ def _texts(place: str, a: Any, b: Any) -> Iterator[Difference]:
             yield Difference(place, repr(a), repr(b))
         else:
             yield Difference(f"{place}[{start}:{end}]", repr(a[start:end]), repr(b[start:end]))
+
+
+def _attributes(value: Any) -> dict[str, Any]:
+    return {name: it for name, it in state_of(value).items() if name not in ADDRESSES}
 
 
 def _entries(sparse: Any) -> dict[str, Any]:
