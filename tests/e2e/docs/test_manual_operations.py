@@ -219,7 +219,8 @@ def test_a_coordinator_is_installed_and_serves_a_user(blocks, terminal, programs
     waiting = shell.run("vcp submit wordcount --label nowhere=yes --no-wait 2>/dev/null").strip()
     explain = quoted(MONITORING, "vcp tasks explain").replace("ID", waiting)
     assert quoted(MONITORING, "eligible_nodes") in shell.run(explain)
-    assert "default" in shell.run(quoted(COORDINATOR, "vcp usage"))
+    shell.run("VCP_TOKEN=$(cat physics.token) vcp submit wordcount --input LICENSE")
+    assert "physics" in shell.run(quoted(COORDINATOR, "vcp usage"))
     assert "physics" in shell.run(quoted(SECURITY, "vcp tokens list"))
     log = shell.run(quoted(COORDINATOR, "sudo journalctl -u vcpd"))
     assert "settings other than the defaults:" in log

@@ -24,7 +24,6 @@ class Reader:
 
     def __init__(self, programs, daemon, start_node, directory):
         start_node(daemon, node_id="quickstart", args=SHARING)
-        self.daemon = daemon
         self.checkout = directory / "ambient-vcp"
         self.home = directory / "home"
         self.home.mkdir()
