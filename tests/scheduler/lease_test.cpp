@@ -66,7 +66,7 @@ TEST(Lease, ResultWithStaleEpochIsRefused) {
   const Offer first = mesh.lease("a").at(0);
   mesh.pass(kTtl);
   mesh.pass(Settings{}.max_retry_backoff);
-  mesh.beat("a");
+  EXPECT_TRUE(mesh.beat("a"));
   const Offer second = mesh.lease("a").at(0);
   ASSERT_GT(second.lease.epoch, first.lease.epoch);
   const auto late = mesh.report(first, RunStatus::ok);
@@ -195,7 +195,7 @@ TEST(Lease, RenewalStopsATermAfterTheTimeLimit) {
   for (int i = 0; i < 9; ++i) {
     EXPECT_EQ(mesh.task(task)->status, TaskStatus::running) << i;
     mesh.pass(Duration(10'000));
-    mesh.beat("a", {}, {{task->id, offer.lease.epoch}});
+    EXPECT_TRUE(mesh.beat("a", {}, {{task->id, offer.lease.epoch}}));
   }
   EXPECT_EQ(mesh.task(task)->failures.at(0).outcome, RunStatus::timeout);
 }

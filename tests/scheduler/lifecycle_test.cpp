@@ -27,7 +27,7 @@ TEST(Task, IsRetriedUntilItsRetriesAreSpent) {
     ASSERT_TRUE(mesh.report(mesh.lease("a").at(0), RunStatus::timeout).has_value());
     for (int i = 0; i < 10; ++i) {
       mesh.pass(Duration(5'000));
-      mesh.beat("a");
+      EXPECT_TRUE(mesh.beat("a"));
     }
   }
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::failed);
@@ -158,7 +158,7 @@ TEST(Task, KeepsTheLastLogOfRunsThatGaveNoAnswer) {
     ASSERT_TRUE(
         mesh.scheduler().report(mesh.now(), timed_out(mesh.lease("a").at(0), log)).has_value());
     mesh.pass(Duration(5'000));  // longer than the back-off
-    mesh.beat("a");
+    EXPECT_TRUE(mesh.beat("a"));
   }
   ASSERT_EQ(mesh.task(task)->status, TaskStatus::failed);
   EXPECT_EQ(mesh.task(task)->result(), nullptr);

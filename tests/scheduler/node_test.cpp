@@ -63,7 +63,7 @@ TEST(Node, IsOfflineAfterThreeSilentIntervalsAndBackWithABeat) {
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::offline);
   mesh.submit();
   EXPECT_TRUE(mesh.lease("a").empty());
-  mesh.beat("a");
+  EXPECT_TRUE(mesh.beat("a"));
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::online);
   EXPECT_EQ(mesh.lease("a").size(), 1U);
 }
@@ -89,7 +89,7 @@ TEST(Node, IsOfflineUnlessItIsHeardOfSoonAfterARestart) {
   }
   after.scheduler().start(after.now());
   EXPECT_EQ(after.node("stopped")->status(), NodeStatus::online);
-  after.beat("beats");
+  EXPECT_TRUE(after.beat("beats"));
   after.lease("asks");
   after.pass(Settings{}.heartbeat_interval);
   EXPECT_EQ(after.node("beats")->status(), NodeStatus::online);
@@ -102,7 +102,7 @@ TEST(Node, DrainingTakesNoNewWorkAndStaysSoOverBeats) {
   mesh.add_node("a");
   ASSERT_TRUE(mesh.scheduler().set_draining(mesh.now(), NodeId{"a"}, true).has_value());
   mesh.submit();
-  mesh.beat("a");
+  EXPECT_TRUE(mesh.beat("a"));
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::draining);
   EXPECT_TRUE(mesh.lease("a").empty());
   ASSERT_TRUE(mesh.scheduler().set_draining(mesh.now(), NodeId{"a"}, false).has_value());
@@ -112,7 +112,7 @@ TEST(Node, DrainingTakesNoNewWorkAndStaysSoOverBeats) {
 TEST(SafeMode, TripsStrictlyAboveItsBounds) {
   Mesh mesh;
   mesh.add_node("a");
-  mesh.beat("a", {.temperature_c = 85});
+  EXPECT_TRUE(mesh.beat("a", {.temperature_c = 85}));
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::online);
   const auto reply = mesh.beat("a", {.temperature_c = 85.1});
   EXPECT_TRUE(reply->node->safe_mode);
@@ -123,9 +123,9 @@ TEST(SafeMode, TripsStrictlyAboveItsBounds) {
 TEST(SafeMode, AFarNodeIsInNoDanger) {
   Mesh mesh;
   mesh.add_node("a");
-  mesh.beat("a", {.avg_latency_ms = 1'500});
+  EXPECT_TRUE(mesh.beat("a", {.avg_latency_ms = 1'500}));
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::online);
-  mesh.beat("a", {.avg_latency_ms = 5'001});
+  EXPECT_TRUE(mesh.beat("a", {.avg_latency_ms = 5'001}));
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::safe_mode);
 }
 
@@ -155,8 +155,8 @@ TEST(SafeMode, EndsWithTheSuccessOfOneTrial) {
   mesh.add_node("a", 4);
   mesh.submit();
   mesh.submit();
-  mesh.beat("a", {.temperature_c = 99});
-  mesh.beat("a", {.temperature_c = 40});
+  EXPECT_TRUE(mesh.beat("a", {.temperature_c = 99}));
+  EXPECT_TRUE(mesh.beat("a", {.temperature_c = 40}));
   const auto trial = mesh.lease("a", 4);
   ASSERT_EQ(trial.size(), 1U);
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::safe_mode);
@@ -170,12 +170,12 @@ TEST(SafeMode, OffersAnotherTrialWhenOneWasCancelled) {
   Mesh mesh;
   mesh.add_node("a");
   const TaskPtr task = mesh.submit();
-  mesh.beat("a", {.temperature_c = 99});
-  mesh.beat("a");
+  EXPECT_TRUE(mesh.beat("a", {.temperature_c = 99}));
+  EXPECT_TRUE(mesh.beat("a"));
   ASSERT_EQ(mesh.lease("a").size(), 1U);
   ASSERT_TRUE(mesh.scheduler().cancel(mesh.now(), task->id).has_value());
   mesh.turn();
-  mesh.beat("a");
+  EXPECT_TRUE(mesh.beat("a"));
   EXPECT_TRUE(mesh.node("a")->trial);
 }
 
@@ -183,11 +183,11 @@ TEST(SafeMode, GoesOnAfterAFailedTrial) {
   Mesh mesh;
   mesh.add_node("a");
   mesh.submit();
-  mesh.beat("a", {.temperature_c = 99});
-  mesh.beat("a");
+  EXPECT_TRUE(mesh.beat("a", {.temperature_c = 99}));
+  EXPECT_TRUE(mesh.beat("a"));
   ASSERT_TRUE(mesh.report(mesh.lease("a").at(0), RunStatus::node_error).has_value());
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::safe_mode);
-  mesh.beat("a");
+  EXPECT_TRUE(mesh.beat("a"));
   EXPECT_TRUE(mesh.node("a")->trial);
 }
 

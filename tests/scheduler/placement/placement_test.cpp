@@ -125,7 +125,7 @@ TEST_P(EachConstraint, RemovesNodesThatDoNotMeetIt) {
   node.labels = {{"disk", "ssd"}};
   node.capabilities.gpu_available = true;
   mesh.add_node(std::move(node));
-  mesh.beat("a", {.avg_latency_ms = 20});
+  EXPECT_TRUE(mesh.beat("a", {.avg_latency_ms = 20}));
 
   TaskSpec refused;
   refused.requirements.constraints = GetParam().refused;
@@ -209,8 +209,8 @@ TEST(Strategy, LatencyAwarePrefersTheNearest) {
   Mesh mesh;
   mesh.add_node("a", 100);
   mesh.add_node("b", 100);
-  mesh.beat("a", {.avg_latency_ms = 30});
-  mesh.beat("b", {.avg_latency_ms = 5});
+  EXPECT_TRUE(mesh.beat("a", {.avg_latency_ms = 30}));
+  EXPECT_TRUE(mesh.beat("b", {.avg_latency_ms = 5}));
   const auto chosen = spread_over(mesh, {"a", "b"}, Strategy::latency_aware, 3);
   EXPECT_EQ(chosen, (std::vector<std::string>{"b", "b", "b"}));
 }

@@ -126,9 +126,8 @@ Async<Result<server::DrawnCheck>> draw_rows(State& api, const Subject& subject,
   co_return std::move(draw).finish();
 }
 
-template <auto find_subject>
-Async<Handled> post_check(State& api, Request& request) {
-  VCP_CO_TRY_ASSIGN(const Subject subject, find_subject(api, request));
+Async<Handled> begin_check(State& api, Request& request, Result<Subject> named) {
+  VCP_CO_TRY_ASSIGN(const Subject subject, std::move(named));
   VCP_CO_TRY_ASSIGN(const CheckOptions options, read_options(request, subject));
   const server::FindRunningCheck find{subject.stage.id};
   VCP_CO_TRY_ASSIGN(const auto running, co_await api.coordinator.send(find));
@@ -141,6 +140,13 @@ Async<Handled> post_check(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto begun,
                     co_await api.coordinator.send(std::move(begin), token_of(request.principal)));
   co_return respond(begun);
+}
+
+/// Leaves the awaiting to `begin_check`, because GCC 16 refuses VCP_CO_TRY in a template if the
+/// awaited expression does not depend on a template parameter.
+template <auto find_subject>
+Async<Handled> post_check(State& api, Request& request) {
+  return begin_check(api, request, find_subject(api, request));
 }
 
 /// Sends a command that concerns a running check, and responds with the stored one if there is
