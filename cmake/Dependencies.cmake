@@ -37,7 +37,16 @@ if(NOT VCP_HAS_EXPECTED) # Only a success is remembered.
   unset(VCP_HAS_EXPECTED CACHE)
   check_cxx_symbol_exists(__cpp_lib_expected expected VCP_HAS_EXPECTED)
 endif()
-_vcp_need(VCP_HAS_EXPECTED "a compiler for C++23, such as GCC 12 (the variable CXX chooses one)")
+# GCC 12 must still work for projects that fetch the libraries, and as Debian's cross compiler.
+set(_oldest_gcc 12)
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CROSSCOMPILING)
+  set(_oldest_gcc 16)
+endif()
+set(_has_compiler "${VCP_HAS_EXPECTED}")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS _oldest_gcc)
+  set(_has_compiler FALSE)
+endif()
+_vcp_need(_has_compiler "GCC ${_oldest_gcc}, or a clang for C++23 (the variable CXX chooses one)")
 
 set(Boost_USE_STATIC_LIBS OFF)
 find_package(Threads REQUIRED)
@@ -98,12 +107,11 @@ if(VCP_NEEDS_EXAMPLES) # Only scripts/quickstart cannot do without them.
   _vcp_need(WASM_CLANG "clang 19 with lld, wasi-libc and compiler-rt for wasm32 (the variable WASM_CLANG chooses a clang)")
 endif()
 
-# Without the tests, Python only writes the manual pages, and is optional. The system's interpreter
-# comes first because the distribution's pytest belongs to it.
-find_program(Python3_EXECUTABLE python3 HINTS /usr/bin)
-find_package(Python3 3.11 COMPONENTS Interpreter)
+# Without the tests, Python only writes the manual pages, and is optional.
+file(STRINGS "${PROJECT_SOURCE_DIR}/.python-version" _oldest_python)
+find_package(Python3 ${_oldest_python} COMPONENTS Interpreter)
 if(BUILD_TESTING)
-  _vcp_need(Python3_FOUND "Python 3.11" BUILD_TESTING)
+  _vcp_need(Python3_FOUND "Python ${_oldest_python}" BUILD_TESTING)
   find_package(GTest QUIET)
   _vcp_need(GTest_FOUND "GoogleTest with GoogleMock" BUILD_TESTING)
   find_package(benchmark QUIET)

@@ -8,7 +8,7 @@
 # Earlier patch releases lack fixes of the sandbox, and crash on a setting that we use.
 set(_wasmtime_oldest 48.0.10)
 set(_wasmtime_too_new 49)
-set(_wasmtime_rust 1.95)
+set(_wasmtime_rust 1.100)
 set(_wasmtime_crate "${CMAKE_CURRENT_LIST_DIR}/wasmtime")
 # Rust's name for the system that the programs will run on, if that is not this one.
 set(_wasmtime_target "")

@@ -3,7 +3,7 @@
 # Joins web/replay and everything that it uses into one file, because a page that is opened from
 # disk cannot import modules. A bundler from npm would make Node.js a requirement of the build.
 # If CORE is empty, the page checks folders but cannot replay them.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # Reads a file below WEB, and adds it to the dependencies of the output.
 function(read_source path variable)

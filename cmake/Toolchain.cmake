@@ -4,6 +4,7 @@
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # There are none, and the scan defeats ccache and unity builds.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 if(PROJECT_IS_TOP_LEVEL)
   # All libraries end in programs: their functions and thread-local variables are found directly.
@@ -64,6 +65,10 @@ if(VCP_SANITIZE)
   add_link_options(-fsanitize=${VCP_SANITIZE_COMPILE})
 else()
   add_compile_options(-fstack-protector-strong)
+  if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # The programs must also start on a Debian whose C++ library is older than this compiler's.
+    add_link_options($<$<LINK_LANGUAGE:CXX>:-static-libstdc++>)
+  endif()
   if(NOT CMAKE_CXX_FLAGS MATCHES "_FORTIFY_SOURCE") # Distributions choose their own level.
     add_compile_options(
       "$<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2>")

@@ -23,7 +23,6 @@ dependencies:
   - prometheus-cpp=1.3.0
   - python=3.15.1
   - rocksdb=11.8.1
-  - rust=1.95.0
   - spdlog=1.17.0
   - tomlplusplus=3.3.0
   - xxhash=0.8.3

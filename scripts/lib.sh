@@ -6,8 +6,9 @@ unset CDPATH # With it, cd prints the folder.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/ambient-vcp
 jobs=$(nproc)
-# The distribution's packages for Python belong to this interpreter.
-python=/usr/bin/python3
+python=$root/scripts/python
+# Builds whose bytes are pinned take the same Python on every machine.
+debian_python=/usr/bin/python3
 
 # say TEXT: one line, with the minutes and seconds since the script started.
 say() {

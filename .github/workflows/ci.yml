@@ -16,7 +16,7 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm # Debian 12 with git, and rustup for the inference program
+      image: rust:1.100-bookworm # Debian 12 with git and rustup
       options: --init --privileged --shm-size=2g # Tests boot systemd, mount disks and run browsers.
       volumes: # A runner promises only 14 GB. These hold tools that we do not use.
         - /usr/local/.ghcup:/unused/haskell
@@ -35,10 +35,7 @@ jobs:
       - name: Make room on the disk
         if: runner.environment == 'github-hosted'
         run: find /unused -mindepth 2 -delete && df -h .
-      - uses: mamba-org/setup-micromamba@v2 # The tests install S3 servers from conda-forge.
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
+      - uses: ./.github/toolchains
       # A run with an empty cache cannot finish every part; the next one continues.
       - uses: actions/cache/restore@v5
         id: cache

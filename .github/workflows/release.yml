@@ -14,7 +14,7 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm # Debian 12 with git, and rustup for the inference program
+      image: rust:1.100-bookworm # Debian 12 with git and rustup
       options: --init --privileged # The emulator and the tests mount file systems.
       volumes: # A runner promises only 14 GB. These hold tools that we do not use.
         - /usr/local/.ghcup:/unused/haskell
@@ -29,14 +29,11 @@ jobs:
       - name: Make room on the disk
         if: runner.environment == 'github-hosted'
         run: find /unused -mindepth 2 -delete && df -h .
+      - uses: ./.github/toolchains
       - name: Compare the tag with the version
         if: github.event_name == 'push'
         run: grep -F "version = \"${GITHUB_REF_NAME#v}\"" clients/python/pyproject.toml
       - run: scripts/install-dependencies --all
-      - uses: mamba-org/setup-micromamba@v2 # The tests take glibc 2.34 from conda-forge.
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
       - uses: actions/cache/restore@v5
         id: cache
         with:
@@ -54,7 +51,7 @@ jobs:
       - name: Test the files, and accept no skipped test
         run: |
           ls build/dist/vcp-machine-code-arm64.tar.gz
-          /usr/bin/python3 -B -m pytest -ra tests/e2e/install/release_suite.py \
+          scripts/python -B -m pytest -ra tests/e2e/install/release_suite.py \
             --bin-dir build/portable-amd64/bin --junit-xml build/release.xml
           grep -q ' skipped="0"' build/release.xml
       - uses: actions/upload-artifact@v6

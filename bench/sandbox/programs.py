@@ -27,6 +27,7 @@ sys.path.insert(0, str(ROOT / "tests/e2e"))
 
 from toolchain import real_programs as real  # noqa: E402
 from toolchain import real_tools  # noqa: E402
+from toolchain.building import reference_compilers  # noqa: E402
 
 SORT = real.Program("qsort", "", "", "")
 
@@ -118,6 +119,7 @@ def main() -> None:
     parser.add_argument("--wasmtime", action="store_true", help="also run on stock Wasmtime")
     parser.add_argument("--beside", type=Path, metavar="VCP_BUILD", help="an earlier vcp-build")
     options = parser.parse_args()
+    os.environ |= reference_compilers()
     os.environ["PATH"] = f"{options.bin_dir.resolve()}:{os.environ['PATH']}"
     if options.beside:
         print(f"{'today':>24}{'earlier':>10} ratio")

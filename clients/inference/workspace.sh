@@ -9,7 +9,6 @@ mkdir -p "$cache/inference" && cd "$cache/inference" || exit
 exec 9>lock
 flock --nonblock 9 || { say 'Waiting for another build of the inference program' >&2 && flock 9; }
 
-# Debian's rustc-web has no standard library for this target.
 if [ ! -d "$(rustc --print target-libdir --target $target 2>/dev/null)" ]; then
   command -v rustup >/dev/null || die "this needs Rust for $target; install it from https://rustup.rs"
   rustup target add $target >&2

@@ -11,11 +11,6 @@ add_examples() (
 )
 
 add_inference_program() {
-  # Everything else can be built with Debian's Rust.
-  if ! command -v rustup >/dev/null; then
-    say 'WARNING: this release will lack infer.wasm, which needs Rust from https://rustup.rs'
-    return
-  fi
   say 'Building the inference program'
   logged "$root/clients/inference/build" "$dist"
   chmod -x "$dist/infer.wasm"

@@ -4,28 +4,14 @@
 
 oldest_glibc=2.34 # RHEL 9 has this version, and Ubuntu 22.04 the next.
 
-# Sets $rustc to a compiler that can build Wasmtime for arm64. Rust's standard library works only
-# with the compiler that built it, so both come from Debian, whichever Rust the system has.
-unpack_rust() {
-  local names rust
-  names=$(private_apt --print-uris --no-install-recommends install rustc-web |
-    awk '$2 ~ /rust|llvm/ { sub(/_.*/, "", $2); print $2 }')
-  # shellcheck disable=SC2086 # a list of names
-  unpack rust $names libstd-rust-web-dev:arm64
-  rustc=$rust/rustc
-  printf '#!/usr/bin/env bash\nLD_LIBRARY_PATH=%q exec %q "$@"\n' \
-    "$rust/usr/lib/x86_64-linux-gnu" "$rust/usr/bin/rustc" >"$rustc"
-  chmod +x "$rustc"
-}
-
 # build_programs ARCHITECTURE PROGRAM...: builds the programs and copies them to $dist.
 build_programs() {
-  local architecture=$1 directory=$root/build/portable-$1 options=() rustc program
+  local architecture=$1 directory=$root/build/portable-$1 options=() program
   shift
   gather_libraries "$architecture" "$directory/libraries"
   if [ "$architecture" = arm64 ]; then
-    unpack_rust
-    options=(-DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 "-DRUSTC_EXECUTABLE=$rustc"
+    logged rustup target add aarch64-unknown-linux-gnu
+    options=(-DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64
       -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc -DCMAKE_CXX_COMPILER=aarch64-linux-gnu-g++)
   fi
   say "Configuring for $architecture"

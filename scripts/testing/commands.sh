@@ -103,16 +103,18 @@ find_core_suite() {
   export VCP_WASM_SUITE
 }
 
-# install_environment DIRECTORY REQUIREMENTS: makes a virtual environment with those packages.
+# install_environment DIRECTORY REQUIREMENTS: makes a virtual environment with the packages of all tests,
+# and then those.
 install_environment() {
-  "$python" -m venv --system-site-packages "$1" &&
-    "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
+  local install=("$1/bin/pip" install --quiet --disable-pip-version-check --requirement)
+  "$python" -m venv "$1" && "${install[@]}" "$root/tests/e2e/requirements.txt" && "${install[@]}" "$2"
 }
 
 # environment_with NAME REQUIREMENTS: prints the directory of a cached virtual environment.
 environment_with() {
   local directory
-  directory=$cache/$1-$({ "$python" --version && cat "$2"; } | sha256sum | cut -c 1-16)
+  directory=$cache/$1-$({ "$python" --version && cat "$root/tests/e2e/requirements.txt" "$2"; } |
+    sha256sum | cut -c 1-16)
   install_once "$directory" install_environment "$directory" "$2" >&2 && printf '%s\n' "$directory"
 }
 

@@ -110,7 +110,7 @@ list_programs() {
   local command
   for command in {"${CXX:-c++}",cmake,ninja,python3,rustc,node,java}' --version' 'go version'; do
     printf '@tool/%s\t%s\n' "${command%% *}" \
-      "$(cd / && PATH=$PATH:~/.cargo/bin GOTOOLCHAIN=local $command 2>/dev/null | sed -n 1p)"
+      "$(cd "$root" && PATH=$PATH:~/.cargo/bin GOTOOLCHAIN=local $command 2>/dev/null | sed -n 1p)"
   done
 }
 

@@ -51,11 +51,11 @@ unread inference clients/inference/ @tool/{espeak-ng,flite}
 unread interpreters clients/python/interpreter/
 
 # These drive pages and tabs.
-unread browsers @tool/{chromium,chromium-driver,firefox-esr,python3-selenium}
+unread browsers @tool/{chromium,chromium-driver,firefox-esr}
 
 # These play the peers of a coordinator, or the systems on which it is installed.
 unread peers @tool/{debootstrap,g++-aarch64-linux-gnu,lintian,openssh-client,qemu-user,systemd} \
-  @tool/{default-jre-headless,go,golang-go,java,node,npm}
+  @tool/{go,java,node}
 
 # The client's side of the Python package runs only where a test imports it. The exceptions are inside
 # the interpreters or inside vcp.
@@ -119,7 +119,7 @@ unread sandbox plain python_client coordinator node other_commands version brows
 
 # pytest loads these for every black-box test. The subfolders that are left out play parts of a mesh.
 unread with_pytest !tests/allowed_skips.txt !tests/e2e/{conftest.py,harness/,pytest.ini,timing.py,unread.py} \
-  tests/e2e/harness/{calls,fakes,stretches,tlog}/
+  !tests/e2e/requirements.txt tests/e2e/harness/{calls,fakes,stretches,tlog}/
 
 # The suites of numpy, pandas, SciPy and scikit-learn. Their pytest runs inside the sandbox.
 unread package_suite sandbox toolchain inference \

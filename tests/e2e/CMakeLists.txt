@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Black-box tests of the real programs. Every test_SUBJECT.py is the ctest entry api.SUBJECT, so that
 # none can be forgotten. By hand:
-#   python3 -m pytest tests/e2e --bin-dir build/release/bin [-k NAME] [-x]
+#   scripts/python -m pytest tests/e2e --bin-dir build/release/bin [-k NAME] [-x]
 
 # A plain scripts/test runs these: the main path of each feature that needs no database, browser,
 # bucket or interpreter. `manual` follows the tutorial and the guides.
@@ -41,8 +41,8 @@ function(api_test name)
   file(GLOB files ${arg_SUBJECTS})
   # Without -B, Python keeps the bytecode of the tests and of packages such as SciPy.
   add_test(NAME api.${name}
-           COMMAND Python3::Interpreter -m pytest -q -m "not costly" ${files} ${arg_OPTIONS}
-                   --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+           COMMAND "${PROJECT_SOURCE_DIR}/scripts/python" -m pytest -q -m "not costly" ${files}
+                   ${arg_OPTIONS} --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
   # The limit only ends a test that hangs; the tests bound their own waits.
   set(timeout 1200)
   if(VCP_SANITIZE OR arg_LABELS MATCHES "slow|systemd|repeat")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The kill test by hand: python3 tests/e2e/kill_test.py --kills 200 --bin-dir build/release/bin
+"""The kill test by hand: scripts/python tests/e2e/kill_test.py --kills 200 --bin-dir build/release/bin
 
 Exits 0 if the server kept its word, 1 with the violations if not; the data directory stays then.
 """

@@ -1,6 +1,6 @@
 module zkbench
 
-go 1.24.0
+go 1.27.0
 
 require (
 	github.com/consensys/gnark v0.14.0

@@ -105,7 +105,7 @@ freeze() {
 # The package itself needs libraries, so this imports only its folder `calls`.
 write_call_runtime() {
   mkdir -p "$target/calls"
-  "$python" -B -c 'import sys; sys.path.append(sys.argv[1])
+  "$debian_python" -B -c 'import sys; sys.path.append(sys.argv[1])
 from calls.runtime import runtime
 sys.stdout.buffer.write(runtime())' "$package" >"$target/calls/$$.part"
   mv "$target/calls/$$.part" "$target/calls/_ambient_vcp.py" # Another build may be reading it.
@@ -124,7 +124,7 @@ prepare_python() {
     native=$work/native/python
     once native build_native_python
   fi
-  once environment make_environment "$python"
+  once environment make_environment "$debian_python"
   once time-zones fetch_time_zones "$here/time-zones.txt"
   once engine install_engine "$here/requirements.txt" steps/environment
   once sqlite join_sqlite

@@ -33,11 +33,11 @@ edit() {
 
 # update FROM TO [KEPT...]: moves a folder's contents to another, as update.py describes.
 update() {
-  "$python" -B "$here/update.py" "$@"
+  "$debian_python" -B "$here/update.py" "$@"
 }
 
 make_environment() {
-  "$python" -m venv --clear environment
+  "$debian_python" -m venv --clear environment
 }
 
 # from_pypi COMMAND REQUIREMENTS [OPTION...]: runs pip for packages that are pinned by their hashes.

@@ -153,12 +153,12 @@ adapt_times() {
 adapt_messages() {
   copy locale/locale_map.c errno/strerror.c regex/regerror.c
   edit 's/\(val = "C.UTF-8"\)/(val = "C")/' src/locale/locale_map.c
-  "$python" -c 'import os
+  "$debian_python" -c 'import os
 for number in range(134): print(f"E({number}, \"{os.strerror(number)}\")")' >src/errno/__strerror.h
   edit '1i #include <stdio.h>
     s/\) e = 0;/) { static char text[32]; snprintf(text, sizeof text, "Unknown error %d", e); return text; }/' \
     src/errno/strerror.c
-  "$python" -c 'import ctypes, json
+  "$debian_python" -c 'import ctypes, json
 text = ctypes.create_string_buffer(99)
 for number in range(16):
     ctypes.CDLL(None).regerror(number, None, text, 99)

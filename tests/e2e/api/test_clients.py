@@ -19,8 +19,8 @@ from harness.tools.packages import CACHE, installed, run
 from harness.tools.typescript import compile_with_api
 
 SESSIONS = Path(__file__).parents[1] / "clients"
-PYTHON = ["openapi-python-client==0.29.1", "openapi-generator-cli==7.26.0", "pydantic==2.14.4",
-          "urllib3==2.8.1", "python-dateutil==2.9.0.post0", "typing-extensions==4.16.0"]
+PYTHON = ["openapi-python-client==0.29.1", "openapi-generator-cli==7.29.0", "pydantic==2.14.4",
+          "urllib3==2.8.1", "python-dateutil==4.0.0", "typing-extensions==4.16.0"]
 
 
 @pytest.fixture(scope="session")

@@ -16,7 +16,7 @@ from manual import contents
 from manual.pages import ROOT
 from manual.reader import Reader
 
-WHEELS = [*FOR_THE_PACKAGE, "flwr==1.42.0", "scikit-learn==1.9.1", "scipy==1.17.1",
+WHEELS = [*FOR_THE_PACKAGE, "flwr==1.47.0", "scikit-learn==1.10.0", "scipy==1.18.1",
           "prv-accountant==0.2.0"]
 
 

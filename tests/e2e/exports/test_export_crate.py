@@ -10,7 +10,7 @@ from exports.folders import export, pipeline
 from harness.programs import Daemon
 from harness.tools.packages import CACHE, installed, succeed
 
-PACKAGES = ["rocrate==0.16.0"]
+PACKAGES = ["rocrate==0.17.0"]
 READER = """
 import sys
 from rocrate.rocrate import ROCrate

@@ -3,7 +3,7 @@
 
 After a release, record the interface with that release's programs:
 
-    python3 tests/e2e/harness/contract.py BIN_DIR tests/e2e/contract/VERSION.json.gz
+    scripts/python tests/e2e/harness/contract.py BIN_DIR tests/e2e/contract/VERSION.json.gz
 """
 
 import gzip

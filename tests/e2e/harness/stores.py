@@ -3,7 +3,7 @@
 
 After a release, and before a change of the store's format, run this with the old programs:
 
-    python3 tests/e2e/harness/stores.py BIN_DIR tests/e2e/stores/NAME.tar.gz
+    scripts/python tests/e2e/harness/stores.py BIN_DIR tests/e2e/stores/NAME.tar.gz
 """
 
 import json

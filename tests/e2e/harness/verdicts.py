@@ -35,17 +35,8 @@ class Verdicts:
                 raise pytest.UsageError(f"{item.nodeid}: use the marker `clock`, not `flaky`")
             if item.get_closest_marker("clock"):
                 if not config.pluginmanager.hasplugin("rerunfailures"):
-                    raise pytest.UsageError("the marker `clock` needs python3-pytest-rerunfailures")
+                    raise pytest.UsageError("the marker `clock` needs pytest-rerunfailures")
                 item.add_marker(pytest.mark.flaky(reruns=1))
-
-    # Before a retry, rerunfailures 10.2 (Debian 12) replaces pytest's stack of finalizers with an
-    # empty one, so shared servers would never be stopped. These two hooks restore it.
-    def pytest_collection_finish(self, session):
-        self.setup_state = session._setupstate
-        self.finalizers = self.setup_state.stack
-
-    def pytest_runtest_logstart(self):
-        self.setup_state.stack = self.finalizers
 
     # With tryfirst, these see a report after pytest's own wrappers have applied xfail to it.
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)

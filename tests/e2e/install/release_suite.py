@@ -30,7 +30,7 @@ ROOT = Path(__file__).resolve().parents[3]
 DIST = ROOT / "build" / "dist"
 HOST = "mesh.test"
 TIMEOUT_SEC = 600
-UV = ["uv==0.13.8"]
+UV = ["uv==0.14.1"]
 GLIBC = {"ld-linux-x86-64.so.2", "libc.so.6", "libm.so.6"}
 # Where each system keeps its certificate authorities. The empty one follows Red Hat.
 BUNDLES = {

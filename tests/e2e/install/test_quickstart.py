@@ -20,12 +20,11 @@ from harness.tools.packages import run, succeed
 ROOT = Path(__file__).resolve().parents[3]
 Quickstart = Callable[..., subprocess.CompletedProcess[str]]
 
-# A system like Ubuntu, which has everything but Debian's packages of Rust.
-WITHOUT_RUST = {
-    "cargo": "echo cargo 1.75.0",
+# A system that offers all of Debian's packages but one.
+WITHOUT_CCACHE = {
     "dpkg-query": "true",
     "apt-cache": r"""shift; for name; do
-                       case $name in *-web) ;; *) printf '%s:\n  Candidate: 1\n' $name; esac
+                       case $name in ccache) ;; *) printf '%s:\n  Candidate: 1\n' $name; esac
                      done""",
     "apt-get": 'echo "$@" >>~/apt.log',
 }
@@ -44,12 +43,12 @@ def quickstart(programs: Programs, tmp_path: Path) -> Quickstart:
     for name in ("bin", "examples"):
         (checkout / "build/release" / name).symlink_to(programs.bin_dir.parent / name)
     tools.mkdir()
-    usual = {"cmake": "echo cmake version 3.25", "ninja": "echo a compiler speaks", "id": "echo 0"}
+    usual = {"cmake": "echo cmake version 4.4", "ninja": "echo a compiler speaks", "id": "echo 0"}
     variables = {"PATH": f"{tools}:{os.environ['PATH']}", "HOME": str(tmp_path),
                  "VCP_TOKEN": "of-another-mesh", "http_proxy": "http://127.0.0.1:1"}
 
     def start(*options: str | Path, **scripts: str) -> subprocess.CompletedProcess[str]:
-        for name, script in (usual | WITHOUT_RUST | scripts).items():
+        for name, script in (usual | WITHOUT_CCACHE | scripts).items():
             (tools / name).write_text(f"#!/bin/sh\n{script}\n")
             (tools / name).chmod(0o755)
         direct = {"no_proxy": "127.0.0.1"} if "--from" in options else {}
@@ -117,14 +116,15 @@ def test_it_ends_with_a_verified_result_on_one_screen(quickstart: Quickstart) ->
 
 
 def test_it_installs_what_another_system_offers(quickstart: Quickstart, tmp_path: Path) -> None:
-    assert "lack these packages of Debian: cargo-web rustc-web\n" in quickstart().stdout
+    assert "lack these packages of Debian: ccache\n" in quickstart().stdout
     asked = (tmp_path / "apt.log").read_text().split()
-    assert "librocksdb-dev" in asked and "rustc-web" not in asked
+    assert "librocksdb-dev" in asked and "ccache" not in asked
 
 
-def test_it_names_a_tool_that_is_too_old(quickstart: Quickstart) -> None:
-    done = quickstart(cmake="echo cmake version 3.22.1")
-    assert done.returncode == 1 and done.stderr.endswith(":\n  cmake (3.25 or newer)\n")
+def test_it_names_the_tools_that_are_too_old(quickstart: Quickstart, tmp_path: Path) -> None:
+    done = quickstart(**{"cmake": "echo cmake version 3.25.1", "c++": "echo 'c++ (Debian) 12.2.0'"})
+    assert done.returncode == 1 and ":\n  GCC 16\n  CMake 4.4\n" in done.stderr
+    assert not (tmp_path / "apt.log").exists()
 
 
 def test_a_failed_build_shows_the_error_and_names_its_log(quickstart: Quickstart) -> None:

@@ -15,7 +15,7 @@ from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, locked, ru
 
 ROOT = Path(__file__).parents[3]
 SESSION = Path(__file__).parents[1] / "clients" / "installed_package.py"
-NEEDED = [*FOR_THE_PACKAGE, "flwr==1.42.0"]
+NEEDED = [*FOR_THE_PACKAGE, "flwr==1.47.0"]
 
 
 @pytest.fixture(scope="session")

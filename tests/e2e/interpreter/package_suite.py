@@ -62,7 +62,7 @@ SUITES = {
 def install_tools(version):
     """Returns a folder with pytest and its bytecode for this version of Python."""
     place = CACHE / f"suite-tools-{version}"
-    python = sys.executable if version == "3.11" else interpreters.native_science()
+    python = interpreters.DEBIAN_PYTHON if version == "3.11" else interpreters.native_science()
     installed(place, TOOLS, [python, "-m", "venv", "venv"],
               [place / "venv/bin/pip", "install", "-q", "--no-compile", "--target=tools", *TOOLS],
               [python, "-m", "compileall", "--invalidation-mode=unchecked-hash", "tools"])

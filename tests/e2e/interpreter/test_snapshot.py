@@ -6,11 +6,10 @@ test_python313.py runs these tests again for that version.
 
 import gzip
 import subprocess
-import sys
 
 import pytest
 
-from harness.tools.interpreters import python_interpreter
+from harness.tools.interpreters import DEBIAN_PYTHON, python_interpreter
 
 DESCRIBE_TASK = """
 import os, sys, warnings
@@ -49,7 +48,7 @@ def interpreter():
 
 @pytest.fixture
 def native_python():
-    return sys.executable
+    return DEBIAN_PYTHON
 
 
 @pytest.mark.parametrize("case", COMMAND_LINES)

@@ -11,7 +11,7 @@ import pytest
 from ambient_vcp import Mesh
 from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed
 
-PACKAGES = [*FOR_THE_PACKAGE, "flwr==1.42.0", "prv-accountant==0.2.0", "scipy==1.17.1"]
+PACKAGES = [*FOR_THE_PACKAGE, "flwr==1.47.0", "prv-accountant==0.2.0", "scipy==1.18.1"]
 
 os.environ.update(FLWR_TELEMETRY_ENABLED="0")
 

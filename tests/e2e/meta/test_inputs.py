@@ -222,7 +222,7 @@ def test_vcp_build_reads_what_it_borrows(files: list[str], assert_read: Any) -> 
 def test_every_rule_names_something_that_exists(files: list[str]) -> None:
     """An exception for a file that has moved would leave the file out."""
     tools = succeed(ROOT / "scripts/install-dependencies", "--list").split()
-    tools += "default-jre-headless go golang-go java node npm".split()
+    tools += "go java node".split()
     known = {*files, *(f"@tool/{tool}" for tool in tools), "*.cpp", "*.hpp"}
     known |= {f"{folder}/" for name in files for folder in Path(name).parents}
     lists = for_each_part("${rules_of[$part]}").values()

@@ -17,7 +17,7 @@ from manual.reader import Reader
 
 WHEELS = ["sympy==1.14.0", "mpmath==1.3.0", "networkx==3.6.1", "pytz==2025.2", "dill==0.4.1",
           "markupsafe==3.0.3"]
-UV = "uv==0.13.8"
+UV = "uv==0.14.1"
 
 
 @pytest.fixture(scope="module")

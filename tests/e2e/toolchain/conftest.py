@@ -2,13 +2,22 @@
 """Fixtures for the tests of vcp-build."""
 
 import os
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from harness.tools.packages import succeed
-from toolchain.building import VCP_BUILD
+from toolchain.building import VCP_BUILD, reference_compilers
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _native_compilers() -> Iterator[None]:
+    with pytest.MonkeyPatch.context() as patch:
+        for name, value in reference_compilers().items():
+            patch.setenv(name, value)
+        yield
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@
 
 translate_lapack() {
   rm -rf lapack-c.new
-  "$python" -B "$here/lapack/translate.py" lapack lapack-c.new
+  "$debian_python" -B "$here/lapack/translate.py" lapack lapack-c.new
   update lapack-c.new lapack-c
 }
 

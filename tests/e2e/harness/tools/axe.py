@@ -4,7 +4,7 @@
 from .browser import Page
 from .packages import CACHE, installed
 
-PACKAGE = "axe-core@4.14.1"
+PACKAGE = "axe-core@4.14.2"
 
 RUN = """
     const [rules, done] = arguments;

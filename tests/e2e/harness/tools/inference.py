@@ -21,7 +21,7 @@ REFERENCES = [
     "onnxruntime==1.32.0",
     "onnxscript==0.7.2",
     "pytest==8.4.2",  # for the harness too
-    "scikit-learn==1.9.1",
+    "scikit-learn==1.10.0",
     "sentence-transformers==6.3.0",
     "skl2onnx==1.20.0",
     "soundfile==0.14.0",

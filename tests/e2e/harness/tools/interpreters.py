@@ -8,7 +8,6 @@ takes a few minutes, and hours with SciPy.
 import filecmp
 import hashlib
 import shutil
-import sys
 from pathlib import Path
 
 from harness.tools.packages import (
@@ -23,6 +22,7 @@ from harness.tools.packages import (
 ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
 NOT_THE_PINNED_BYTES = 3  # The exit status of a successful build with tools other than Debian 12's.
+DEBIAN_PYTHON = "/usr/bin/python3"  # On Debian 12, it has the version of the plain interpreter.
 BUILD_SECONDS = 6 * 3600
 PLAIN_INPUTS = ["*", "library/**/*", "../src/*/guest.py", "../src/*/calls/*.py"]
 NUMPY_INPUTS = [*PLAIN_INPUTS, "with_numpy/**/*", "../../c/*"]
@@ -80,7 +80,7 @@ def package_sources(name, version="3.11"):
 def native_numpy():
     """Returns a Python for this machine with the same version of numpy."""
     wanted = [package for package in FOR_THE_PACKAGE if package.startswith("numpy==")]
-    return _environment("native-numpy", sys.executable, wanted)
+    return _environment("native-numpy", DEBIAN_PYTHON, wanted)
 
 
 def native_science():

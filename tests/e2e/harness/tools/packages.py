@@ -14,7 +14,8 @@ import pytest
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ambient-vcp"
 
 # The requirements for building and running the Python package, with its federated learning extra.
-FOR_THE_PACKAGE = ["pip==26.3.1", "hatchling==1.33.0", "httpx==0.28.1", "cryptography==50.0.2",
+# numpy has the version of the sandbox, and Flower accepts no later cryptography.
+FOR_THE_PACKAGE = ["pip==26.3.1", "hatchling==1.33.0", "httpx==0.29.0", "cryptography==50.0.2",
                    "tqdm==4.70.2", "numpy==2.4.6", "safetensors==0.8.0"]
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 from .packages import CACHE, installed, succeed
 
 PACKAGES = ["openapi-typescript@7.13.0", "openapi-fetch@0.17.0", "typescript@5.9.3",
-            "@types/node@20.19.0"]
+            "@types/node@26.6.13"]
 
 
 def compile_with_api(source: Path, document: Path) -> None:

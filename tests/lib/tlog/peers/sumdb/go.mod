@@ -1,5 +1,5 @@
 module ambient-vcp/tests/lib/tlog/peers/sumdb
 
-go 1.18
+go 1.27.0
 
-require golang.org/x/mod v0.17.0
+require golang.org/x/mod v0.44.0
