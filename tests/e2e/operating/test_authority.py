@@ -167,7 +167,7 @@ def test_a_backup_lacks_the_key_and_is_restored_with_it(
         assert secret.read_bytes().splitlines()[1] not in backup
     with tarfile.open(fileobj=io.BytesIO(backup)) as archive:
         assert not [name for name in archive.getnames() if "authority" in name]
-        archive.extractall(tmp_path / "restored")
+        archive.extractall(tmp_path / "restored", filter="tar")
     restored = with_auto_tls(make_daemon, data_dir=tmp_path / "restored")
     assert "backups do not contain it" in refusal_to_start(restored)
     shutil.copy(key, restored.data_dir)

@@ -37,7 +37,7 @@ class Mesh:
 
     def __init__(self, archive: Path, place: Path, start_daemon: Callable[..., Daemon]) -> None:
         with tarfile.open(archive) as packed:
-            packed.extractall(place)
+            packed.extractall(place, filter="tar")
         self.release = archive.name.removesuffix(".tar.xz")
         self.place = place
         self.saved = json.loads((place / "mesh.json").read_text())

@@ -28,7 +28,7 @@ VOLATILE = {"status", "updated_at", "last_seen", "health_score", "expires_at", "
 def store(request, tmp_path):
     """The data directory of a release, and its server's last responses."""
     with tarfile.open(request.param) as packed:
-        packed.extractall(tmp_path)
+        packed.extractall(tmp_path, filter="tar")
     return tmp_path / "data", json.loads((tmp_path / "data" / "answers.json").read_text())
 
 
@@ -68,7 +68,7 @@ def test_a_backup_of_it_has_everything(start_daemon, programs, store, tmp_path):
                          "backup", tmp_path / "all.tar")
     assert saved.returncode == 0, saved
     with tarfile.open(tmp_path / "all.tar") as packed:
-        packed.extractall(tmp_path / "restored")
+        packed.extractall(tmp_path / "restored", filter="tar")
     restored = answers(start_daemon(data_dir=tmp_path / "restored", args=KEEP))
     restored["tokens"] = before["tokens"]  # The new administrator's token was added.
     for path, answer in before.items():

@@ -108,7 +108,7 @@ def test_the_best_model_outlasts_pruning_a_crash_and_a_backup(start_daemon, prog
                          "backup", tmp_path / "all.tar")
     assert saved.returncode == 0, saved
     with tarfile.open(tmp_path / "all.tar") as packed:
-        packed.extractall(tmp_path / "restored")
+        packed.extractall(tmp_path / "restored", filter="tar")
     restored = start_daemon(data_dir=tmp_path / "restored")
     assert [best_round(each) for each in (job, job.seen_by(restored.admin))] == [2, 2]
 

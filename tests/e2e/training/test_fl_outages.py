@@ -76,7 +76,7 @@ def test_a_private_job_waits_for_its_owner_after_a_restore(start_daemon, program
                          "backup", tmp_path / "all.tar")
     assert saved.returncode == 0, saved
     with tarfile.open(tmp_path / "all.tar") as packed:
-        packed.extractall(tmp_path / "restored")
+        packed.extractall(tmp_path / "restored", filter="tar")
     restored = start_daemon(data_dir=tmp_path / "restored")
     assert private.status()["state"] == "running"
     private, plain = private.seen_by(restored.admin), plain.seen_by(restored.admin)
