@@ -48,6 +48,20 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()
 
+# A libstdc++ that was built for an old glibc, as conda-forge's is, measures timed waits by the wall
+# clock, so setting that clock back would stall them. Only its headers need to know better.
+include(CheckCXXSymbolExists)
+check_cxx_symbol_exists(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT version VCP_WAITS_STEADILY)
+if(NOT VCP_WAITS_STEADILY)
+  check_cxx_symbol_exists(pthread_cond_clockwait pthread.h VCP_CAN_WAIT_STEADILY)
+  if(VCP_CAN_WAIT_STEADILY)
+    add_compile_definitions(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
+  else()
+    message(WARNING "This C library lacks pthread_cond_clockwait, which glibc has had since 2.30. "
+                    "Setting the clock back will stall the programs for as long.")
+  endif()
+endif()
+
 set(VCP_SANITIZE "" CACHE STRING "Sanitizers to build with, as for -fsanitize=")
 set(VCP_SANITIZED 0) # for the few sources that must know
 if(VCP_SANITIZE)
