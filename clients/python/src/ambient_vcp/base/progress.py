@@ -15,18 +15,22 @@ class Progress:
     def __init__(self, total: int | None, wanted: bool | None) -> None:
         if wanted is None:
             wanted = sys.stderr.isatty() or "ipykernel" in sys.modules
-        self._bar = tqdm(total=total, disable=not wanted, unit=" tasks")
+        # Even a disabled bar makes a semaphore, for which Python 3.14 starts a further process.
+        self._bar = tqdm(total=total, unit=" tasks") if wanted else None
 
     def count(self, task: object) -> None:
         """Counts another finished task."""
-        self._bar.update()
+        if self._bar is not None:
+            self._bar.update()
 
     def annotate(self, text: str) -> None:
         """Shows a text after the bar."""
-        self._bar.set_postfix_str(text, refresh=False)
+        if self._bar is not None:
+            self._bar.set_postfix_str(text, refresh=False)
 
     def close(self) -> None:
-        self._bar.close()
+        if self._bar is not None:
+            self._bar.close()
 
 
 def length(together: Iterable[object]) -> int | None:
