@@ -7,8 +7,9 @@ add_test(NAME load.smoke
 set_tests_properties(load.smoke PROPERTIES TIMEOUT 600 LABELS "api;quick")
 add_dependencies(quick_tests vcp-load)
 
-add_test(NAME load.figures COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/record.py"
-                                   --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+add_test(NAME load.figures
+         COMMAND "${PROJECT_SOURCE_DIR}/scripts/python" -B "${CMAKE_CURRENT_SOURCE_DIR}/record.py"
+                 --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 set_tests_properties(load.figures PROPERTIES TIMEOUT 600 RUN_SERIAL ON)
 
 # Instruction counts are comparable only between equal compilers and builds; see instructions.py.

@@ -57,7 +57,7 @@ export async function followChain(head, policy, fetchReceipt) {
    * @param {string[]} segments Gets the ids of the segments.
    */
   async function followRun(last, segments) {
-    for (let receipt = last; ; ) {
+    for (let receipt = last; ;) {
       segments.push(receipt.task_id);
       weaken(chain, levelOf(receipt), receipt.task_id);
       if (receipt.sources_omitted) {

@@ -140,7 +140,7 @@ async function verify(id, task, pinned) {
  * @type {(id: string, policy: Check.Policy) => Promise<Api.Receipt>}
  */
 async function fetchCosigned(id, policy) {
-  for (const deadline = Date.now() + kWitnessWaitMs; ; ) {
+  for (const deadline = Date.now() + kWitnessWaitMs; ;) {
     /** @type {Api.Receipt} */
     const evidence = await get(path("tasks", id, "receipt"), { witnessed: "true" });
     // Waiting cannot fix an invalid checkpoint. The check will report the error.

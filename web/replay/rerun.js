@@ -119,7 +119,7 @@ export class Rerun {
     const hasCheckpoints = receipt.checkpoints && this.#hasSameRules;
     const ranks = [];
     // Stopping at too much output bounds the memory that a gang can take.
-    for (let room = receipt.output.size; ranks.length < receipt.size && room >= 0; ) {
+    for (let room = receipt.output.size; ranks.length < receipt.size && room >= 0;) {
       const call = await this.#invocation(ranks.length);
       call.env = call.env?.map((_, index, sorted) => sorted[order[index] ?? index]);
       /** @type {Outcome} */
@@ -189,7 +189,7 @@ export class Rerun {
     /** @type {{gas: number, last: number}[]} */
     const earlierIntervals = resumed?.intervals ?? [];
     const passed = new PassedCheckpoints();
-    for (let from; ; ) {
+    for (let from; ;) {
       // The run must pause where its interval changed, so it pauses at each checkpoint until then.
       const earlier = earlierIntervals.find(({ last }) => last > passed.count);
       const intervalGas = BigInt(earlier?.gas ?? limits.checkpoint_interval);

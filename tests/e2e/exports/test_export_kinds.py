@@ -82,7 +82,7 @@ def test_an_earlier_store_is_exported(
 ) -> None:
     """A played node made up the result in these stores, which the replay must find out."""
     with tarfile.open(store) as packed:
-        packed.extractall(tmp_path)
+        packed.extractall(tmp_path, filter="tar")
     daemon = start_daemon(data_dir=tmp_path / "data", args=["--retain-ended-days", 0])
     [task] = ok(daemon.admin.get("tasks?status=completed"))["items"]
     export(daemon, tmp_path / "folder", task["task_id"])

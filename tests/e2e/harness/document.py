@@ -8,6 +8,7 @@ undocumented member. A request that the server accepted must be valid under the 
 import copy
 import functools
 import json
+import operator
 import re
 import urllib.parse
 
@@ -25,7 +26,6 @@ class Document:
                       for path, operations in self.document["paths"].items()]
         # Paths with fewer parameters take precedence.
         self.paths.sort(key=lambda entry: entry[0].groups)
-        self.resolver = jsonschema.RefResolver.from_schema(self.document)
         self.validator = functools.cache(self.make_validator)
 
     def check(self, method, target, request, answer):
@@ -102,7 +102,7 @@ class Document:
 
     def resolve(self, part):
         while "$ref" in part:
-            part = self.resolver.resolve(part["$ref"])[1]
+            part = functools.reduce(operator.getitem, part["$ref"].split("/")[1:], self.document)
         return part
 
     def validate(self, schema, value, what):
@@ -111,8 +111,9 @@ class Document:
         assert error is None, f"{error.json_path}: {error.message[:500]}\nin {what}"
 
     def make_validator(self, schema):
+        # References are relative to the document, so the schema gets its components.
         return jsonschema.Draft202012Validator(
-            json.loads(schema), resolver=self.resolver,
+            json.loads(schema) | {"components": self.document["components"]},
             format_checker=jsonschema.Draft202012Validator.FORMAT_CHECKER)
 
 

@@ -4,6 +4,7 @@
 import itertools
 import json
 import os
+import re
 import shutil
 from hashlib import sha256
 from pathlib import Path
@@ -83,8 +84,9 @@ def test_what_has_no_plausible_reading_is_refused(mesh, given, why):
     ({"args": [[], []], "reuse": True}, 2, "the same random numbers"),
 ])
 def test_a_doubtful_reading_is_kept_with_a_warning(mesh, given, tasks, why):
-    with pytest.warns(MeshWarning, match=why):
+    with pytest.warns(MeshWarning) as caught:
         assert len(list(mesh.map(ECHO, **given))) == tasks
+    assert any(re.search(why, str(warning.message)) for warning in caught)
 
 
 def test_endless_iterables_and_seeds_get_no_warning(mesh):
