@@ -412,6 +412,25 @@ def test_other_threads_may_print_and_submit_meanwhile(mesh):
     assert sorted(results) == sorted([*range(6)] * 4)
 
 
+def test_a_local_run_may_warn_while_another_thread_does(mesh, monkeypatch):
+    def noisy(n):
+        warnings.warn("here too", stacklevel=1)
+        return n
+
+    def show_slowly(*_):
+        if threading.current_thread() is other:
+            is_warning.set()
+            time.sleep(2)
+
+    function, is_warning = mesh.function(compare=1)(noisy), threading.Event()
+    other = threading.Thread(target=warnings.warn, args=["in another thread"])
+    monkeypatch.setattr(warnings, "showwarning", show_slowly)
+    other.start()
+    assert is_warning.wait(60)
+    assert function(1) == 1
+    other.join(60)
+
+
 # Each has the top of a script and the body of a function, whose results differ without `compare`.
 DIFFERENCES = {
     "weeks": ("calendar.setfirstweekday(6)", "len(calendar.monthcalendar(2024, 3))"),

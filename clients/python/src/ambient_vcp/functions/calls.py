@@ -225,7 +225,8 @@ class Calls:
         versions = {found.version for found, _ in self._submissions.values()}
         if not self.are_batches and versions != {DEFAULT_VERSION}:
             self._warnings.read(log)
-        if changes := CHANGES.search(log):
+        # On nodes, sys.argv has a subclass of list with the same name.
+        if (changes := CHANGES.search(log)) and changes[1] != "a list that arrives as list":
             would_help = not self.remote.exact and reports_changed_type(changes[1])
             hint = "; the option exact=True keeps tuples and keys" if would_help else ""
             warn(f"the result of {self.definition.name} contains {changes[1]}{hint}")

@@ -16,9 +16,10 @@ import sys
 import tempfile
 import threading
 import time
+import warnings
 import weakref
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import NoReturn
 
@@ -29,6 +30,8 @@ EXIT_SECONDS = 5
 
 _ALIVE: weakref.WeakSet[FrozenProcess] = weakref.WeakSet()
 _RUNNING = threading.Semaphore(os.cpu_count() or 1)
+# In Python 3.14, a copy that is made while another thread warns would hang at its first warning.
+_WARNINGS_LOCK = vars(warnings)["_lock"] if sys.version_info[:2] == (3, 14) else nullcontext()
 
 
 class NoOutcome(Exception):
@@ -49,7 +52,8 @@ class FrozenProcess:
         with theirs:
             self.folder = Path(tempfile.mkdtemp(prefix="ambient-vcp-compare-")).resolve()
             try:
-                child = os.fork()
+                with _WARNINGS_LOCK:
+                    child = os.fork()
             except (OSError, RuntimeError) as error:  # The latter is raised at exit.
                 self._channel.close()
                 self.folder.rmdir()
