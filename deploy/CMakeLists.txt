@@ -4,7 +4,7 @@
 if(Python3_FOUND)
   set(python "${Python3_EXECUTABLE}")
 else()
-  message(STATUS "Manual pages will not be installed, because Python 3.11 was not found")
+  message(STATUS "Manual pages will not be installed, because no recent Python was found")
 endif()
 
 # The prefix is known only at installation, so install_program.cmake resolves these directories.

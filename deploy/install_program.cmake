@@ -9,6 +9,9 @@ endif()
 
 set(CMAKE_INSTALL_LIBDIR lib) # Not used here, but its default needs an enabled language.
 include(GNUInstallDirs)
+foreach(name LOCALSTATEDIR SYSCONFDIR) # For a prefix in /opt, they have a double slash.
+  cmake_path(NORMAL_PATH CMAKE_INSTALL_FULL_${name})
+endforeach()
 
 set(source "${CMAKE_CURRENT_LIST_DIR}")
 set(work "${scratch}/${program}")

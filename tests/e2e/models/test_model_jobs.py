@@ -418,7 +418,8 @@ def test_both_clients_answer_requests_of_the_batch_api(vcp, mesh, model, tmp_pat
            "infer: unsupported": line("6", input="a", model=str(refused))}
     path = write(tmp_path, {"in.jsonl": "\n".join([*good, *bad.values()])}) / "in.jsonl"
     assert vcp("models", "batch", path, "-o", tmp_path / "1.jsonl").returncode == 1
-    with pytest.warns(MeshWarning, match="unsupported"):
+    with (pytest.warns(MeshWarning, match="8 of 12 requests failed"),
+          pytest.warns(MeshWarning, match="unsupported")):
         mesh.models.batch(path, tmp_path / "2.jsonl")
     drawn = []
     for name in ("1.jsonl", "2.jsonl"):
@@ -460,7 +461,8 @@ def test_a_lying_output_spoils_no_other_response(vcp, mesh, model, tmp_path):
 def test_requests_for_an_unknown_model_point_to_the_option(vcp, mesh, tmp_path):
     path = requests_for(tmp_path, "./text-embedding-3-small", "a")
     assert b"--model replaces" in vcp("models", "batch", path).stderr
-    with pytest.warns(MeshWarning, match="model= replaces"):
+    with (pytest.warns(MeshWarning, match="1 of 1 requests failed"),
+          pytest.warns(MeshWarning, match="model= replaces")):
         mesh.models.batch(path)
 
 

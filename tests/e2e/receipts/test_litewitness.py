@@ -57,7 +57,7 @@ class Litewitness:
         self.spawn(self.tools / "litewitness", "-name", "witness.example/lite", "-listen", address,
                    "-ssh-agent", "agent.sock", "-key", fingerprint)
         eventually(lambda: "msg=listening" in self.output(), "litewitness listening", 60)
-        self.key = re.search(r'vkey="?([^"\s]+)', self.output())[1]
+        self.key = re.search(r'vkeys="?([^"\s]+)', self.output())[1]
         self.setting = f"http://{address} {self.key}"
 
     def add_log(self, key: str) -> None:
