@@ -58,7 +58,7 @@ def load(tmp_path: Path) -> Iterator[Load]:
 
 @pytest.mark.parametrize("body, argument, why", [
     ("return struct.calcsize(x)", "2l", "native type 'l'"),
-    ("return unpack('@L', x[:4])", bytes(8), "native type 'L'"),
+    ("return unpack('@L', x[:4])[0]", bytes(8), "native type 'L'"),
     ("return Struct('P').size", None, "native type 'P'"),
     ("return len(array.array('l', x))", bytes(8), "native type 'l'"),
     ("return array.array('L', [1]).tobytes()", None, "native type 'L'"),

@@ -53,7 +53,7 @@ def failing(x):
     if x == 3: raise Odd(x, scale)
     return x
 def catching(x):
-    try: return [failing(x), {}[x] if x % 2 else 1 // x]
+    try: return [failing(x), {}[x] if x % 2 else 1 / x]
     except Exception as error: return {"error": error}
 
 def outcome(read):

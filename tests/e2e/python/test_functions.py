@@ -23,6 +23,7 @@ import pytest
 import ambient_vcp
 from ambient_vcp.calls.runtime import arguments
 from ambient_vcp.interpreter import FILE, SHA256
+from harness.calls.scripts import run_script
 from harness.calls.sources import OTHER_MEANING, SAME_MEANING
 from harness.node import FakeNode
 from harness.tools.interpreters import python_interpreter
@@ -190,6 +191,20 @@ def test_a_function_means_the_same_on_a_node(mesh, load, case):
 def test_a_function_that_would_mean_something_else_is_refused(mesh, load, why):
     with pytest.raises(TypeError, match=why):
         load(OTHER_MEANING[why], mesh).f()
+
+
+@pytest.mark.parametrize("use", ["import compression", "frozendict()", "functools.Placeholder"])
+def test_what_is_newer_than_any_interpreter_is_explained(mesh, load, use):
+    with pytest.raises(ambient_vcp.TaskFailed, match="newer than Python 3.13") as failure:
+        load(f"@mesh.function\ndef f():\n    import functools\n    {use}", mesh).f()
+    assert "packages=" not in str(failure.value)
+
+
+def test_a_function_may_be_typed_at_the_prompt(server, real_node, tmp_path):
+    typed = "import ambient_vcp\nprint(ambient_vcp.Mesh().function(lambda x: x + 1)(6))\n"
+    script = f"""import subprocess, sys
+subprocess.run([sys.executable, "-iq"], input={typed!r}, text=True)"""
+    assert run_script(server, tmp_path, script).stdout == "7\n"
 
 
 def test_names_are_looked_up_when_the_function_is_called(mesh, load):

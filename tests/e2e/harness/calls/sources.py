@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Modules as users write them. Each has a function `f` that a test sends to a node."""
 
+import sys
+
 # These return the same on a node as they do in the caller.
 SAME_MEANING = {
     "an import hides a built-in": "from math import pow\ndef f(): return repr(pow(2, 3))",
@@ -288,13 +290,22 @@ Options.__extra_items__ = threading.Lock()  # Like the sentinel of Python 3.15, 
 def f(): return [Options(depth=1), list(Options.__required_keys__)]""",
     "a path from Windows": """
 import pathlib
-PLACE = pathlib.PureWindowsPath("data", "a.csv")
-PLACE.__class__ = pathlib.WindowsPath  # Only Windows can create one.
+PLACE = object.__new__(pathlib.WindowsPath)  # Only Windows can create one.
+PLACE.__init__("data", "a.csv")
 def f(): return list(PLACE.parts)""",
     "C code that imports a module": """
 from time import strptime
 def f(): return strptime("1970", "%Y").tm_year""",
+    "fields beside an undefined type": """
+import dataclasses
+@dataclasses.dataclass
+class Row:
+    count: int
+    price: Undefined | None = None
+def f(): return dataclasses.fields(Row)[0].type("3")""",
 }
+if sys.version_info >= (3, 15):
+    SAME_MEANING["a lazy import"] = "lazy import json\ndef f(): return json.dumps([1])"
 
 # These are refused. Each key is a pattern for the reason.
 OTHER_MEANING = {

@@ -110,13 +110,21 @@ def codes_in(code: CodeType) -> Iterator[CodeType]:
 @functools.lru_cache(maxsize=4096)
 def _source(code: CodeType, file: str, is_comparable: bool) -> Source:
     try:
-        lines = _timed_cell(code) if file == TIMED_CELL else inspect.findsource(code)[0]
+        lines = _lines_around(code, file)
         whole = "".join(lines)
         if is_comparable and code not in _compiled(whole, file):
             raise TypeError(f"{file} has changed since it was loaded")
         return next(_candidates(code, lines))
     except (OSError, SyntaxError, StopIteration) as error:
         raise TypeError("its source cannot be read") from error
+
+
+def _lines_around(code: CodeType, file: str) -> list[str]:
+    if file == TIMED_CELL:
+        return _timed_cell(code)
+    # Python 3.13 keeps what was typed at its prompt, but `inspect` cannot find that from code.
+    typed: list[str] = getattr(linecache, "_getlines_from_code", lambda _: [])(code)
+    return typed or inspect.findsource(code)[0]
 
 
 def _files_of_copy(function: FunctionType) -> list[str | None]:

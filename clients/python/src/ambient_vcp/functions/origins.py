@@ -16,6 +16,8 @@ from typing import Any
 THIS_PACKAGE = __name__.partition(".")[0]
 # The modules that export compiled functions which do not tell where they come from.
 WITH_NAMELESS_FUNCTIONS = ("scipy.special", "scipy.linalg.blas", "scipy.linalg.lapack")
+# No interpreter has these submodules, and code may well use their names for something else.
+TOO_NEW = {"concurrent.futures.interpreter", "pathlib.types", "string.templatelib", "xml.utils"}
 
 
 class Origin(enum.Enum):
@@ -138,6 +140,7 @@ def submodules(package: ModuleType, mentioned: set[str]) -> Iterator[str]:
     members = vars(package)
     for name in sorted(mentioned & members.keys()):
         module = members[name]
-        if isinstance(module, ModuleType) and module.__name__ == f"{package.__name__}.{name}":
-            yield module.__name__
+        dotted = f"{package.__name__}.{name}"
+        if isinstance(module, ModuleType) and module.__name__ == dotted and dotted not in TOO_NEW:
+            yield dotted
             yield from submodules(module, mentioned)

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-import contextlib
+import importlib
 import inspect
 import typing
 from typing import Any
@@ -14,14 +14,20 @@ from .origins import Origin
 
 
 def send_annotations(layer: Layer, tree: Any, owner: Any) -> None:
-    """Sends the types of a class or a function. Those that would need a package travel as text."""
-    with contextlib.suppress(NameError):  # Python 3.14 evaluates them only now.
-        annotations = {
-            name: it if _needs_no_package(layer, it) else inspect.formatannotation(it)
-            for name, it in inspect.get_annotations(owner).items()
+    """Sends the types of a class or a function. Those that would need a package, or are not
+    defined, travel as text."""
+    try:
+        found = inspect.get_annotations(owner)
+        texts = {name: inspect.formatannotation(it) for name, it in found.items()}
+    except NameError:  # Python 3.14 evaluates them only now, and one may name an undefined type.
+        library = importlib.import_module("annotationlib")
+        found = library.get_annotations(owner, format=library.Format.FORWARDREF)
+        texts = library.get_annotations(owner, format=library.Format.STRING)
+    if found:
+        sent = {
+            name: it if _needs_no_package(layer, it) else texts[name] for name, it in found.items()
         }
-        if annotations:
-            layer.step("fill", "annotate", tree, layer.encode(annotations))
+        layer.step("fill", "annotate", tree, layer.encode(sent))
 
 
 def _needs_no_package(layer: Layer, annotation: Any) -> bool:

@@ -16,6 +16,7 @@ import importlib
 import importlib.util
 import inspect
 import sys
+import types
 import typing
 from collections.abc import Iterable
 from pathlib import Path
@@ -39,6 +40,7 @@ WHOLE: set[Chain] = {()}
 CONTEXT_MANAGER = contextlib.contextmanager(iter).__code__
 GENERIC_FUNCTION = functools.singledispatch(iter).__code__  # type: ignore[attr-defined]
 
+LAZY_IMPORT: Any = getattr(types, "LazyImportType", ())  # since Python 3.15
 # A dataclass looks these up by name if its annotations are strings.
 FIELD_MARKERS = (typing, typing.ClassVar, dataclasses, dataclasses.InitVar, dataclasses.KW_ONLY)
 
@@ -198,6 +200,8 @@ def _send_globals(layer: Layer, namespace: Namespace, usage: Usage) -> None:
         # An undefined name is skipped: it raises a NameError on a node, as it does here.
         if name in namespace or (name in vars(builtins) and name != "__import__"):
             value = namespace[name] if name in namespace else vars(builtins)[name]
+            if isinstance(value, LAZY_IMPORT):
+                value = value.resolve()
             value = layer.frozen_value(namespace, name, value)
             if not is_built_in(name, value):
                 variable = _Variable(module, name, _without_decorators(layer, value), name)

@@ -25,6 +25,7 @@ from .retry_advice import CAUSES, Retries, advice_on_failure
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 NEWER_SYNTAX = 'For newer syntax, use python_version="3.13"'
+TOO_NEW = r"annotationlib|compression|frozendict|Placeholder|sentinel|string\.templatelib"
 WORKING_FOLDER_ADVICE = (
     "To keep what a program from vcp-build writes into its working folder, use keep_files=True in "
     "mesh.sets.sweep or mesh.sets.submit, or `vcp exec` for a single task."
@@ -53,14 +54,17 @@ ADVICE = {
         'If the import does not select its interpreter, give the function packages=["scipy"] or '
         'packages=["scikit-learn"]. A script runs in python-scipy or python-sklearn.'
     ),
-    r"ModuleNotFoundError: (?!.*'(scipy|sklearn)'|.* has native code)": (
+    rf"(ModuleNotFoundError|NameError|AttributeError): .*'({TOO_NEW})'": (
+        "That is newer than Python 3.13, which is the newest that nodes run."
+    ),
+    rf"ModuleNotFoundError: (?!.*'(scipy|sklearn|{TOO_NEW})'|.* has native code)": (
         "A function gets pure-Python packages with packages=[...]."
     ),
     r"TypeError: .*pathlib\.[\w.]*Path cannot be returned": "Use returns_paths=True.",
     # Python 3.12 and 3.13 added names to these modules.
     r"(AttributeError: module|ImportError: cannot import name \S+ from) "
     r"'(base64|calendar|copy|glob|itertools|math|random|statistics|typing|warnings)'": (
-        'If it is newer than Python 3.11, use python_version="3.13".'
+        'If it is newer than Python 3.11, use python_version="3.13". Nodes run no later version.'
     ),
     r"SyntaxError: .*\(nodes run Python 3\.11": f"{NEWER_SYNTAX}.",
     # Modules from vcp-build name this flag when they have no place to write.

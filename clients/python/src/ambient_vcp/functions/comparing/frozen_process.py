@@ -47,6 +47,8 @@ class FrozenProcess:
             raise NoOutcome("this system has no fork")
         if len(_ALIVE) >= MAX_PROCESSES:
             raise NoOutcome(f"{MAX_PROCESSES} calls are already waiting for their comparison")
+        # Python warns that a fork may hang on a lock, for which every run has its time limit.
+        warnings.filterwarnings("ignore", ".* is multi-threaded", DeprecationWarning, __name__)
         parent = os.getpid()
         self._channel, theirs = socket.socketpair()
         with theirs:
