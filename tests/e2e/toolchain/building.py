@@ -2,6 +2,9 @@
 """Builds a program with GCC and with vcp-build, and compares the two."""
 
 import os
+import re
+import shlex
+import tempfile
 from pathlib import Path
 
 from harness.tools.packages import CACHE, locked, run, succeed
@@ -15,17 +18,27 @@ EXHAUSTIVE = bool(os.environ.get("VCP_TEST_EXHAUSTIVE"))
 
 def reference_compilers() -> dict[str, str]:
     """Returns variables that make native builds take Debian's GCC, which vcp-build imitates."""
-    folder = CACHE / "reference-compilers"
+    folder = CACHE / "reference-gcc"
     with locked(folder):
-        folder.mkdir(exist_ok=True)
-        for name in ("c++", "cc", "cpp", "g++", "gcc", "gcc-ar", "gcc-nm", "gcc-ranlib"):
-            if not (folder / name).is_symlink():
-                (folder / name).symlink_to(f"/usr/bin/{name}")
-    return {
-        "PATH": f"{folder}{os.pathsep}{os.environ['PATH']}",
-        # The loader would prefer the C++ library of a newer GCC.
-        "LD_RUN_PATH": "/usr/lib/x86_64-linux-gnu",
-    }
+        if not folder.exists():
+            _make_reference(folder)
+    return {"PATH": f"{folder}/bin:{os.environ['PATH']}", "LD_RUN_PATH": f"{folder}/lib"}
+
+
+def _make_reference(folder: Path) -> None:
+    new = Path(tempfile.mkdtemp(dir=folder.parent))
+    for name in ("bin", "lib"):
+        (new / name).mkdir()
+    # Installing a later GCC may have pointed libstdc++.so.6 at its own library.
+    files = succeed("dpkg", "--listfiles", "libstdc++6").splitlines()
+    [library] = (one for one in files if re.search(r"/libstdc\+\+\.so\.6\.[\d.]+$", one))
+    for name in ("libstdc++.so", "libstdc++.so.6"):
+        (new / "lib" / name).symlink_to(library)
+    for name in ("c++", "cc", "g++", "gcc"):
+        option = shlex.quote(f"-B{folder}/lib")
+        (new / "bin" / name).write_text(f'#!/bin/sh\nexec /usr/bin/{name} {option} "$@"\n')
+        (new / "bin" / name).chmod(0o755)
+    new.rename(folder)
 
 
 def build_both(source: Path, *flags: str) -> str:

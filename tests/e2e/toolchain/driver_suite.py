@@ -124,7 +124,8 @@ def test_cmake_prefers_the_users_own_boost() -> None:
     Path("own/include/boost").mkdir(parents=True)
     written("own/include/boost/config.hpp", "")
     written("own/include/boost/version.hpp", "#define BOOST_VERSION 106000\n")
-    written("CMakeLists.txt", "project(p NONE)\nfind_package(Boost REQUIRED)")
+    project = "cmake_minimum_required(VERSION 3.25)\nproject(p NONE)\nfind_package(Boost REQUIRED)"
+    written("CMakeLists.txt", project)
     for out, name in enumerate(["CMAKE_PREFIX_PATH", "BOOST_ROOT"]):
         assert "1.60.0" in succeed(VCP_BUILD, "cmake", f"-B{out}", f"-D{name}={Path.cwd()}/own")
 

@@ -95,7 +95,8 @@ def test_cmake_finds_the_packages_in_a_users_prefix() -> None:
         Path(folder).mkdir(parents=True)
     written("own/lib/cmake/one/oneConfig.cmake", "")
     written("own/share/two/cmake/twoConfig.cmake", "")
-    finding = "project(p NONE)\nfind_package(one REQUIRED)\nfind_package(two REQUIRED)"
+    finding = """cmake_minimum_required(VERSION 3.25)
+        project(p NONE)\nfind_package(one REQUIRED)\nfind_package(two REQUIRED)"""
     written("project/top/CMakeLists.txt", finding)
     succeed(VCP_BUILD, "cmake", "-Bout", "project/top", f"-DCMAKE_PREFIX_PATH={Path.cwd()}/own")
 
