@@ -167,7 +167,8 @@ impl<'a> Recording<'a> {
         let gap = self.clock.first_gap.filter(|_| !self.are_gaps_intended());
         let damage = self.first_damage.map(|length| self.seconds_of(length));
         if damage.is_some() && self.decoded_length == 0 {
-            Some(format!("the audio is damaged or in an unknown codec; {ADVICE}"))
+            let advice = advice(self.format, self.file);
+            Some(format!("the audio is damaged or in an unknown codec; {advice}"))
         } else if has_joined_files(self.format, self.file) {
             Some(format!("{JOINED}, or those after the first may be missing or wrong"))
         } else if let Some(mut place) = damage.into_iter().chain(gap).reduce(f64::min) {
