@@ -2,7 +2,7 @@
 # Short runs of vcp-load.
 
 add_test(NAME load.smoke
-         COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/smoke.py"
+         COMMAND "${PROJECT_SOURCE_DIR}/scripts/python" -B "${CMAKE_CURRENT_SOURCE_DIR}/smoke.py"
                  --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 set_tests_properties(load.smoke PROPERTIES TIMEOUT 600 LABELS "api;quick")
 add_dependencies(quick_tests vcp-load)
