@@ -47,8 +47,7 @@ class FrozenProcess:
             raise NoOutcome("this system has no fork")
         if len(_ALIVE) >= MAX_PROCESSES:
             raise NoOutcome(f"{MAX_PROCESSES} calls are already waiting for their comparison")
-        # Python warns that a fork may hang on a lock, for which every run has its time limit.
-        warnings.filterwarnings("ignore", ".* is multi-threaded", DeprecationWarning, __name__)
+        _ignore_fork_warning()
         parent = os.getpid()
         self._channel, theirs = socket.socketpair()
         with theirs:
@@ -85,6 +84,13 @@ class FrozenProcess:
         """Ends the copy with all that it has started. Any thread may call this at any time."""
         _ALIVE.discard(self)
         self._end()
+
+
+def _ignore_fork_warning() -> None:
+    """Python warns that a fork may hang on a lock, for which every run has its time limit."""
+    # Any change of the filters makes Python show again the warnings that it shows only once.
+    if not any(getattr(it[3], "pattern", None) == __name__ for it in warnings.filters[:1]):
+        warnings.filterwarnings("ignore", ".* is multi-threaded", DeprecationWarning, __name__)
 
 
 def _end(parent: int, child: int, channel: socket.socket, folder: Path) -> None:
