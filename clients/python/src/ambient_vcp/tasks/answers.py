@@ -25,7 +25,7 @@ from .retry_advice import CAUSES, Retries, advice_on_failure
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 NEWER_SYNTAX = 'For newer syntax, use python_version="3.13"'
-TOO_NEW = r"annotationlib|compression|frozendict|Placeholder|sentinel|string\.templatelib"
+TOO_NEW = r"annotationlib|compression|string\.templatelib"  # modules that no interpreter has
 WORKING_FOLDER_ADVICE = (
     "To keep what a program from vcp-build writes into its working folder, use keep_files=True in "
     "mesh.sets.sweep or mesh.sets.submit, or `vcp exec` for a single task."
@@ -54,7 +54,8 @@ ADVICE = {
         'If the import does not select its interpreter, give the function packages=["scipy"] or '
         'packages=["scikit-learn"]. A script runs in python-scipy or python-sklearn.'
     ),
-    rf"(ModuleNotFoundError|NameError|AttributeError): .*'({TOO_NEW})'": (
+    rf"ModuleNotFoundError: .*'({TOO_NEW})'|"
+    r"(NameError: name|AttributeError: module .*) '(frozendict|Placeholder|sentinel)'": (
         "That is newer than Python 3.13, which is the newest that nodes run."
     ),
     rf"ModuleNotFoundError: (?!.*'(scipy|sklearn|{TOO_NEW})'|.* has native code)": (
