@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from ambient_vcp import Mesh, MeshWarning, Pool, TaskFailed
+from ambient_vcp import Mesh, MeshWarning, Pool, TaskFailed, send
 from ambient_vcp.functions.definition import Definition
 from ambient_vcp.functions.habits.lacks import lacks_in
 from ambient_vcp.functions.layer import Terms
@@ -28,6 +28,7 @@ import array, calendar, collections, copy, importlib, inspect, locale, os, pickl
 import hashlib, io, ipaddress, sys, time
 from datetime import date, datetime
 from fractions import Fraction
+from pathlib import Path
 from struct import Struct, unpack
 from time import strftime
 DAY, RANDOM = datetime(2024, 3, 5, 14, 7), random.Random
@@ -102,6 +103,20 @@ def test_what_is_the_same_on_nodes_gets_none(
 ) -> None:
     function = load(body)
     assert mesh.function(exact=True)(function)(argument) == function(argument)
+
+
+@pytest.mark.parametrize("pattern", ["**", "inner/**", "**/", "**/*", "**/*.txt"])
+def test_a_search_for_files_finds_the_same_or_warns(
+    mesh: Mesh, load: Load, tmp_path: Path, pattern: str
+) -> None:
+    folder = tmp_path / "data"
+    (folder / "inner").mkdir(parents=True)
+    (folder / "inner" / "a.txt").write_text("a")
+    function = load("return sorted(str(it.relative_to(x[0])) for it in Path(x[0]).glob(x[1]))")
+    with warnings.catch_warnings(record=True, action="always") as caught:
+        is_same = mesh.function(function)([send(folder), pattern]) == function([folder, pattern])
+    assert is_same != pattern.endswith("**")
+    assert ["finds only folders" in str(it.message) for it in caught] == ([] if is_same else [True])
 
 
 def test_a_pool_warns_of_a_built_in_function(mesh: Mesh) -> None:

@@ -77,6 +77,7 @@ def watch_refusals(layer: Layer) -> None:
         refusals.watch_hashes: habits.uses_hashes,
         refusals.watch_seeds: habits.refers_to(r"random\b.*") and habits.names & {"seed", "Random"},
         refusals.watch_dates: has_unseen_code or "strftime" in habits.names,
+        refusals.watch_patterns: GLOBS & habits.names,
     }
     watchers: list[Any] = [(watcher,) for watcher, is_needed in needed.items() if is_needed]
     if habits.refers_to(r"array\.array\b.*"):

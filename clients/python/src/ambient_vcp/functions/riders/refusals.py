@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Notices when a call asks for something that it cannot have on a node: a process, thread, signal
 or system module, the script's arguments, a standard output of its own, words of 64 bits, a date
-format or a locale. Reports that in the log if the call returns a result all the same.
+format, a locale or the files that "**" matches. Reports that in the log if the call returns a
+result all the same.
 
 A call gets only the statements that its watchers name. So each statement at the top level must be
 an import, an undecorated function or an assignment to one name."""
@@ -15,6 +16,7 @@ MISSED_ARGUMENTS = "ambient_vcp: looked for arguments in sys.argv\n"
 OPENED_STDOUT = "ambient_vcp: opened the real standard output\n"
 LACKED = "ambient_vcp: lacked: "  # A kind and a detail follow.
 HASH_MODULUS = 2**31 - 1  # Smaller whole numbers are their own hashes on every machine.
+FILES_MATCH_SINCE = (3, 13)  # In earlier Pythons, a final "**" of `Path.glob` finds only folders.
 MAX_CALLS = 10_000  # Watching makes `hash` and `struct` ten times slower.
 MAX_LAYOUTS = 100  # `datetime` writes the microseconds into a layout, so there can be millions.
 MISSING_MODULES = ("ctypes", "fcntl", "grp", "mmap", "pwd", "resource", "ssl", "termios")
@@ -207,6 +209,15 @@ def watch_locales() -> None:
                 lines.add(f"{LACKED}locale {name}\n")
 
     _watch_function(locale, "_setlocale", check)
+
+
+def watch_patterns() -> None:
+    def noting(event: str, args: tuple[Any, ...]) -> None:
+        if event in ("pathlib.Path.glob", "pathlib.Path.rglob") and str(args[1]).endswith("**"):
+            lines.add(f"{LACKED}pattern \n")
+
+    if sys.version_info < FILES_MATCH_SINCE:
+        sys.addaudithook(noting)
 
 
 def _watch_function(module: Any, name: str, check: Any, calls: float = float("inf")) -> None:
