@@ -38,13 +38,6 @@ install_once() (
   [ -e "$1/installed" ] || { rm -rf "$1" && "${@:2}" && touch "$1/installed"; }
 )
 
-# has_go_for DIRECTORY: whether Go is as recent as the go.mod there asks for.
-has_go_for() {
-  command -v go >/dev/null || die 'go is missing: run scripts/install-dependencies'
-  printf '%s\n' "go$(sed -n 's/^go //p' "$1/go.mod")" "$(cd / && GOTOOLCHAIN=local go env GOVERSION)" |
-    sort --version-sort --check=quiet
-}
-
 # build PRESET [TARGET...]: builds the targets of a preset, all if none is named.
 build() {
   local preset=$1

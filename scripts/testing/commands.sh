@@ -299,21 +299,16 @@ test_core_suite() {
 
 # Runs the rewriting pass beside its oracle on the core suite, generated modules, CPython and Go.
 compare_with_oracle() {
-  local work=$root/build/oracle filter='*' interpreter
+  local work=$root/build/oracle interpreter
   find_core_suite
   build release long_tests
   cargo build --quiet --locked --jobs "$jobs" --target-dir "$cache/smith" \
     --manifest-path "$root/tests/lib/wasm/rewrite/smith/Cargo.toml"
   "$cache/smith/debug/smith" "$work/smith" 1000
   interpreter=$(from_interpreters python_interpreter)
-  if [[ $(go tool dist list) == *wasip1/wasm* ]]; then
-    "$root/examples/build" --go "$work"
-  else
-    echo 'Skipped: the Go example: no recent Go'
-    filter='-Runtimes.Go*'
-  fi
+  "$root/examples/build" --go "$work"
   VCP_SMITH_MODULES=$work/smith VCP_PYTHON_WASM=$interpreter VCP_GO_PRIMES=$work/primes.wasm \
-    "$root/build/release/bin/test_rewrite_suite" --gtest_brief=1 --gtest_filter="$filter"
+    "$root/build/release/bin/test_rewrite_suite" --gtest_brief=1
 }
 
 # test_tabs BROWSER FILE...
@@ -385,10 +380,6 @@ compare_proofs() {
   configure release
   for peer in "$@"; do
     say "  $peer"
-    if [ "$peer" = gnark ] && ! has_go_for tests/lib/zk/peers/gnark; then
-      echo 'Skipped: gnark: no recent Go'
-      continue
-    fi
     tests/lib/zk/peers/run "$root/build/release" "$peer" 20
   done
 }

@@ -48,7 +48,6 @@ circumstances_of_skips() {
         unshare --net --pid --fork --mount-proc true && echo 'as this user'
         unshare --map-root-user --net --pid --fork --mount-proc true && echo 'as a mapped user'
         ;;
-      'no recent Go') (cd / && GOTOOLCHAIN=local go version) ;;
       'no micromamba') command -v micromamba ;;
       'no container engine') container_engine ;;
       *) date +%s%N ;;

@@ -31,8 +31,6 @@ def tools(tmp_path_factory):
     for name in ("litewitness", "witnessctl"):
         command = [BUILD, "torchwood", directory / name, f"filippo.io/torchwood/cmd/{name}"]
         built = subprocess.run(command, capture_output=True, text=True)
-        if built.returncode == 77:
-            pytest.skip("no recent Go")
         assert built.returncode == 0, built.stderr
     return directory
 

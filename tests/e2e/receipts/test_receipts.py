@@ -263,8 +263,6 @@ def sumdb(tmp_path_factory):
     """Go's own packages for such logs, as a program that checks a copy of one."""
     program = tmp_path_factory.mktemp("go") / "sumdb"
     built = subprocess.run([PEERS / "build", "sumdb", program], capture_output=True, text=True)
-    if built.returncode == 77:
-        pytest.skip("no recent Go")
     assert built.returncode == 0, built.stderr
     return program
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Follows a log over HTTP with torchwood, a client of C2SP tlog-tiles: verifies the checkpoint,
-// then reads every entry and proves some. Needs Go 1.24.
+// then reads every entry and proves some.
 //
 //	go run . URL KEY
 //
