@@ -20,7 +20,11 @@ ROOT = Path(__file__).resolve().parents[3]
 TOOLCHAIN = ROOT / "clients/toolchain"
 VCP_BUILD = TOOLCHAIN / "vcp-build"
 PLACE = CACHE / "real-programs"
-CMAKE = "cmake -B out -DCMAKE_BUILD_TYPE=Release; cmake --build out --target"
+CMAKE = (
+    # Without the last option, CMake 4 refuses projects of Debian 12's age.
+    "cmake -B out -DCMAKE_BUILD_TYPE=Release -DCMAKE_POLICY_VERSION_MINIMUM=3.5;"
+    " cmake --build out --target"
+)
 
 sys.path.insert(0, str(TOOLCHAIN))
 
