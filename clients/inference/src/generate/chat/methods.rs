@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The methods of Python's types that minijinja-contrib lacks, or has with other results.
 
-use minijinja::value::{Kwargs, ValueKind, from_args};
+use minijinja::value::{Kwargs, Tuple, ValueKind, from_args};
 use minijinja::{Error, State, Value};
 use minijinja_contrib::pycompat;
 
@@ -10,7 +10,12 @@ use super::invalid;
 const LINE_BREAKS: [char; 10] =
     ['\n', '\r', '\x0b', '\x0c', '\x1c', '\x1d', '\x1e', '\u{85}', '\u{2028}', '\u{2029}'];
 
-pub fn call(state: &State, value: &Value, name: &str, arguments: &[Value]) -> Result<Value, Error> {
+pub fn call(
+    state: &mut State,
+    value: &Value,
+    name: &str,
+    arguments: &[Value],
+) -> Result<Value, Error> {
     let own = match (value.as_str(), name) {
         (Some(text), _) => of_text(text, name, arguments)?,
         (None, "index") if matches!(value.kind(), ValueKind::Seq | ValueKind::Iterable) => {
@@ -35,33 +40,26 @@ pub fn any_of(characters: Option<&str>) -> impl Fn(char) -> bool + Copy {
 fn of_text(text: &str, name: &str, arguments: &[Value]) -> Result<Option<Value>, Error> {
     let optional = || from_args::<(Option<&str>,)>(arguments).map(|(only,)| only);
     let required = || from_args::<(&str,)>(arguments).map(|(only,)| only);
-    let has = |test: fn(char) -> bool| text.chars().any(test);
     Ok(Some(match name {
         "strip" => text.trim_matches(any_of(optional()?)).into(),
         "lstrip" => text.trim_start_matches(any_of(optional()?)).into(),
         "rstrip" => text.trim_end_matches(any_of(optional()?)).into(),
         "removeprefix" => text.strip_prefix(required()?).unwrap_or(text).into(),
         "removesuffix" => text.strip_suffix(required()?).unwrap_or(text).into(),
-        "count" => text.matches(required()?).count().into(),
         "find" | "rfind" | "index" | "rindex" => find(text, name, arguments)?.into(),
         "split" | "rsplit" => split(text, name == "rsplit", arguments)?,
         "splitlines" => lines(text, from_args::<(Option<bool>,)>(arguments)?.0 == Some(true)),
         "partition" => {
             let middle = required()?;
             let parts = text.split_once(middle).map(|(first, last)| [first, middle, last]);
-            parts.unwrap_or([text, "", ""]).into_iter().collect()
+            Tuple::from(parts.unwrap_or([text, "", ""]).map(Value::from)).into()
         }
         "rpartition" => {
             let middle = required()?;
             let parts = text.rsplit_once(middle).map(|(first, last)| [first, middle, last]);
-            parts.unwrap_or(["", "", text]).into_iter().collect()
+            Tuple::from(parts.unwrap_or(["", "", text]).map(Value::from)).into()
         }
         "title" => title(text).into(),
-        "islower" => (has(char::is_lowercase) && !has(char::is_uppercase)).into(),
-        "isupper" => (has(char::is_uppercase) && !has(char::is_lowercase)).into(),
-        "isalnum" | "isalpha" | "isdigit" | "isnumeric" | "isspace" if text.is_empty() => {
-            false.into()
-        }
         _ => return Ok(None),
     }))
 }

@@ -13,7 +13,8 @@ use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
 use chrono::{DateTime, NaiveDate, NaiveTime};
-use minijinja::value::ValueKind;
+use minijinja::syntax::SyntaxConfig;
+use minijinja::value::{Serde, ValueKind};
 use minijinja::{Environment, Error, ErrorKind, Value};
 use serde::Deserialize;
 use serde_json::json;
@@ -49,7 +50,7 @@ impl Chat {
         let seconds = SystemTime::UNIX_EPOCH.elapsed()?.as_secs() as i64;
         let today = DateTime::from_timestamp(seconds, 0).unwrap_or_default().date_naive();
         let mut chat = Self {
-            jinja: environment(),
+            jinja: environment()?,
             sources: Arc::new(sources),
             special_tokens: tokens.iter().map(|(role, text)| (role.clone(), json!(text))).collect(),
             system: options.system.clone(),
@@ -118,7 +119,7 @@ impl Chat {
         variables.insert("tools".into(), tools.into());
         self.has_read_date.store(false, Ordering::Relaxed);
         let template = self.jinja.get_template(name).context(FAILS)?;
-        let prompt = template.render(variables).context(FAILS)?;
+        let prompt = template.render(Serde(variables)).context(FAILS)?;
         if let Some(date) = self.fixed_date.filter(|_| self.has_read_date.load(Ordering::Relaxed)) {
             warnings.push(format!("the chat template took {date} for today; --date sets the day"));
         }
@@ -179,10 +180,9 @@ fn adapted(source: &str) -> String {
 
 /// Returns MiniJinja with the additions of transformers, and with Jinja's behaviour where the two
 /// differ.
-fn environment() -> Environment<'static> {
+fn environment() -> Result<Environment<'static>> {
     let mut jinja = Environment::new();
-    jinja.set_trim_blocks(true);
-    jinja.set_lstrip_blocks(true);
+    jinja.set_syntax(SyntaxConfig::builder().trim_blocks(true).lstrip_blocks(true).build()?);
     jinja.set_formatter(|output, _, value| Ok(output.write_str(&printing::text(value)?)?));
     jinja.set_unknown_method_callback(methods::call);
     jinja.add_function("raise_exception", |message: String| Err::<Value, _>(invalid(message)));
@@ -195,21 +195,11 @@ fn environment() -> Environment<'static> {
     jinja.add_filter("trim", |value: &Value, characters: Option<&str>| {
         Ok::<_, Error>(printing::text(value)?.trim_matches(methods::any_of(characters)).to_owned())
     });
-    for name in ["length", "count"] {
-        jinja.add_filter(name, |value: &Value| match value.is_undefined() {
-            true => Ok(0),
-            false => minijinja::filters::length(value),
-        });
-    }
-    jinja.add_filter("items", |value: &Value| match value.is_undefined() {
-        true => Ok(Value::from(Vec::<Value>::new())),
-        false => minijinja::filters::items(value),
-    });
     for name in ["iterable", "sequence"] {
         jinja.add_test(name, |value: &Value| !value.is_none() && value.try_iter().is_ok());
     }
     jinja.add_test("number", |value: &Value| value.is_number() || value.kind() == ValueKind::Bool);
-    jinja
+    Ok(jinja)
 }
 
 fn format_date(date: NaiveDate, format: &str) -> Result<String, Error> {

@@ -13,6 +13,10 @@ pub fn text(value: &Value) -> Result<String, Error> {
     };
     let pair = |key: Value| Ok(format!("{}: {}", repr(&key)?, repr(&value.get_item(&key)?)?));
     Ok(match value.kind() {
+        ValueKind::Seq if value.is_tuple() => {
+            let comma = if value.len() == Some(1) { "," } else { "" };
+            format!("({}{comma})", all(&|item| repr(&item))?)
+        }
         ValueKind::Seq | ValueKind::Iterable => format!("[{}]", all(&|item| repr(&item))?),
         ValueKind::Map => format!("{{{}}}", all(&pair)?),
         ValueKind::Number if !value.is_integer() => float(value.clone().try_into()?),
