@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One round of secure aggregation among ten clients, by us and by Flower's SecAgg+, in one run.
 
-    pip install "./clients/python[fl]" flwr==1.42.0
+    pip install "./clients/python[fl]" flwr==1.47.0
     bench/peers/fl_secure.py build/release/bin/fl_secure_round [--parameters N] [--dropped N]
 
 Both sides pair every client with every other, have a threshold of 7, and add no noise. Times are

@@ -4,7 +4,7 @@
 
   bench/peers/zk.py BUILD/bin/bench_zk [--rounds N]
 
-needs Go 1.24 or later and, once, its registry. A ratio below 1 means that ours is faster. The
+needs Go 1.27 and, once, its registry. A ratio below 1 means that ours is faster. The
 medians of all rounds are compared, so that a passing load on the machine falls on both.
 """
 

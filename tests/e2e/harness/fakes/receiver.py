@@ -29,7 +29,7 @@ def _packages(name, *wanted):
 
 def packages_of_the_service():
     """Returns a folder with the packages that examples/service needs."""
-    return _packages("example-service", STANDARD_WEBHOOKS, "flask==3.1.2", "httpx==0.29.0")
+    return _packages("example-service", STANDARD_WEBHOOKS, "flask==3.1.3", "httpx==0.29.0")
 
 
 @functools.cache

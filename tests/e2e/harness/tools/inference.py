@@ -15,19 +15,19 @@ ROOT = Path(__file__).resolve().parents[4]
 SECONDS = 3600
 REFERENCES = [
     *FOR_THE_PACKAGE,
-    "huggingface_hub==2.8.0",
-    "jsonschema==4.17.3",  # for the harness, in benchmarks
+    "huggingface_hub==2.10.0",
+    "jsonschema==4.26.0",  # for the harness, in benchmarks
     "onnx==1.24.0",
     "onnxruntime==1.32.0",
     "onnxscript==0.7.2",
-    "pytest==8.4.2",  # for the harness too
+    "pytest==9.2.0",  # for the harness too
     "scikit-learn==1.10.0",
-    "sentence-transformers==6.3.0",
-    "skl2onnx==1.20.0",
+    "sentence-transformers==6.4.0",
+    "skl2onnx==1.21.0",
     "soundfile==0.14.0",
-    "timm==1.0.32",
-    "torch==2.14.1",
-    "torchvision==0.29.1",
+    "timm==1.1.0",
+    "torch==2.16.0",
+    "torchvision==0.29.2",
     "transformers==5.27.1",
 ]
 # Optimum needs older versions of these than the references are.

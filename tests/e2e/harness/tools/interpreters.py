@@ -87,7 +87,7 @@ def native_science():
     """Returns a Python 3.13 for this machine with the packages of sklearn_interpreter."""
     python = from_conda_forge("python3.13", "python=3.13.5") / "python"
     wanted = [*FOR_THE_PACKAGE, "scipy==1.18.1", "scikit-learn==1.10.0", "pandas==3.1.2",
-              "joblib==1.6.0", "pytest==8.4.2", "jsonschema==4.26.0"]
+              "joblib==1.6.0", "pytest==9.2.0", "jsonschema==4.26.0"]
     return _environment("native-science", python, wanted)
 
 

@@ -19,7 +19,7 @@ from toolchain.real_programs import FURTHER, NAMED, inputs, module, native
 PACKAGES = ["minimap2", "fasttree", "cd-hit", "bzip2", "picosat", "cliquer"]
 TOOLS = [one for one in NAMED + FURTHER if one.package in PACKAGES]
 SAMPLES = range(4)
-SNAKEMAKE = ["snakemake==8.30.0"]
+SNAKEMAKE = ["snakemake==9.27.2"]
 
 # Each rule has a target, its sources and a command. % stands for a sample.
 INDEX = ("genome.mmi", "genome.fa", "minimap2 -t1 -d genome.mmi genome.fa")

@@ -9,8 +9,8 @@ use ark_bn254::{Bn254, Fq, Fq2, Fr, G1Affine, G1Projective, G2Affine, G2Projecti
 use ark_ec::{pairing::Pairing, AffineRepr, CurveGroup, PrimeGroup};
 use ark_ff::{AdditiveGroup, BigInteger, Field, PrimeField, UniformRand, Zero};
 use ark_groth16::{Groth16, Proof, ProvingKey};
+use ark_relations::gr1cs::{ConstraintSynthesizer, ConstraintSystemRef, SynthesisError, Variable};
 use ark_relations::lc;
-use ark_relations::r1cs::{ConstraintSynthesizer, ConstraintSystemRef, SynthesisError, Variable};
 use ark_serialize::{CanonicalDeserialize, CanonicalSerialize};
 use ark_snark::SNARK;
 use ark_std::rand::{rngs::StdRng, Rng, RngCore, SeedableRng};
@@ -34,8 +34,8 @@ impl ConstraintSynthesizer<Fr> for Cubic {
                 .ok_or(SynthesisError::AssignmentMissing)
         })?;
         let five = (Fr::from(5u64), Variable::One);
-        cs.enforce_constraint(lc!() + root, lc!() + root, lc!() + square)?;
-        cs.enforce_constraint(lc!() + square, lc!() + root, lc!() + y - root - five)
+        cs.enforce_r1cs_constraint(|| lc![root], || lc![root], || lc![square])?;
+        cs.enforce_r1cs_constraint(|| lc![square], || lc![root], || lc![y] - root - five)
     }
 }
 
