@@ -15,6 +15,7 @@ ROOT = Path(__file__).resolve().parents[4]
 SECONDS = 3600
 REFERENCES = [
     *FOR_THE_PACKAGE,
+    "httpx2==2.18.5",  # 2.19.0 fails with the very long timeouts that some mirrors of models need
     "huggingface_hub==2.10.0",
     "jsonschema==4.26.0",  # for the harness, in benchmarks
     "onnx==1.24.0",

@@ -15,6 +15,11 @@ import { gzipSync } from "node:zlib";
 import * as snarkjs from "snarkjs";
 import { compareSetups } from "./setups.mjs";
 
+// snarkjs leaves some files open. Node.js closes them when it collects garbage, but then throws.
+process.on("uncaughtException", (error) => {
+  if (!error.message?.startsWith("A FileHandle object was closed during garbage collection")) throw error;
+});
+
 const here = dirname(fileURLToPath(import.meta.url));
 const r = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;
 
