@@ -81,8 +81,12 @@ def test_numpy(quickstart, federate):
     assert sorted(metrics) == [f"random_metric.{position}" for position in range(3)]
 
 
-def test_scikit_learn(quickstart, federate):
+def test_scikit_learn(quickstart, federate, monkeypatch):
     app, task, config = quickstart("sklearn", iris())
+    # scikit-learn 1.10 has lost this parameter, and the quickstart only passes its default.
+    assert config["penalty"] == "l2"
+    regression = task.LogisticRegression
+    monkeypatch.setattr(task, "LogisticRegression", lambda penalty, **more: regression(**more))
     first = task.get_model_params(task.create_log_reg_and_instantiate_parameters(config["penalty"]))
     _, metrics = federate(app, flower.model(first), config)
     assert metrics["test_logloss"] < 0.7  # Guessing gives 1.1.
