@@ -344,7 +344,7 @@ def test_uvx_starts_the_coordinator(use: Use, tmp_path: Path) -> None:
     place = CACHE / "uv"
     make_environment = [sys.executable, "-m", "venv", "."]
     installed(place, UV, make_environment, [place / "bin" / "pip", "install", "--quiet", *UV])
-    uvx = [place / "bin" / "uvx", "--native-tls", "--cache-dir", tmp_path / "cache"]
+    uvx = [place / "bin" / "uvx", "--system-certs", "--cache-dir", tmp_path / "cache"]
     uvx += ["--python", sys.executable, "--from", wheel()]
     succeed(*uvx, "vcpd", "--version")
     programs = use(roots.wrap(tmp_path / "bin", {"vcpd": [*uvx, "--offline", "vcpd"]}))

@@ -31,6 +31,7 @@ fn configuration(seed: u64) -> Config {
         gc_enabled: false,
         memory64_enabled: false,
         threads_enabled: false,
+        wide_arithmetic_enabled: false,
         export_everything: true,
         max_imports: 0,
         min_types: 3,
