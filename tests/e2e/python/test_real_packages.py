@@ -54,7 +54,7 @@ def test_the_examples_of_the_manual(programs, server, mesh, tmp_path):
 def test_uv_and_pip_give_the_same_bytes(downloads, monkeypatch, tmp_path):
     with_pip = (prepare(["pytz", "mpmath"]).folder / "lock.json").read_text()
     monkeypatch.setattr("ambient_vcp.packages.resolver.find_spec", lambda _: None)
-    monkeypatch.setenv("PATH", str(downloads / "uv/bin"))
+    monkeypatch.setenv("PATH", str(downloads / "uv/bin"), prepend=os.pathsep)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "other"))
     assert (prepare(["pytz", "mpmath"]).folder / "lock.json").read_text() == with_pip
 
