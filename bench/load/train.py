@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The training workload that scripts/build-pgo uses to profile vcpd and vcp-node.
 
-    bench/load/train.py build/pgo/bin
+    scripts/python bench/load/train.py build/pgo/bin
 """
 
 import argparse
