@@ -10,7 +10,7 @@ elseif(VCP_PGO STREQUAL "generate")
 elseif(VCP_PGO STREQUAL "use")
   # Code that the training rarely or never reached is optimised as usual, not for size.
   set(_pgo -fprofile-use -fprofile-partial-training --param=hot-bb-count-ws-permille=999
-           -flto=auto -fno-plt)
+           -fno-plt)
   # A request runs through hundreds of small functions, most of which shrink once they are inlined
   # with their constants. GCC's usual limits allow only half of the gain.
   list(APPEND _pgo --param=max-inline-insns-auto=250 --param=max-inline-insns-single=400
@@ -18,9 +18,9 @@ elseif(VCP_PGO STREQUAL "use")
 else()
   message(FATAL_ERROR "VCP_PGO must be generate, use or empty, not ${VCP_PGO}")
 endif()
-# These two limits also apply to the inlining that GCC does before it places its counters. If they
-# differed between the passes, the profile would not fit the largest functions.
-list(APPEND _pgo --param=large-function-insns=20000 --param=large-stack-frame=4096)
+# These options also change what GCC does before it places its counters. If they differed between
+# the passes, the profile would not fit some functions.
+list(APPEND _pgo -flto=auto --param=large-function-insns=20000 --param=large-stack-frame=4096)
 # False warnings depend on what was inlined, and so on the profile.
 list(APPEND _pgo -O3 -Wno-stringop-overflow -Wno-stringop-overread)
 
