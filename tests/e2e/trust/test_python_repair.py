@@ -132,7 +132,10 @@ def test_a_set_that_still_runs_counts_its_rows(mesh: Mesh, liar: FakeNode, daemo
         assert len(list(mesh.sets.tasks(id))) == 2
 
 
-def test_a_failed_last_look_loses_no_row(mesh: Mesh, sweep: str, meter: Meter, caplog: Any) -> None:
+def test_a_failed_last_look_loses_no_row(
+    mesh: Mesh, sweep: str, meter: Meter, caplog: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("ambient_vcp.net.transport.LATER", ())  # This would wait for five minutes.
     error = b"HTTP/1.1 500 X\r\nContent-Length: 0\r\n\r\n"
     meter.answer = lambda head: error if f"/sets/{sweep} ".encode() in head else None
     assert len(outputs(mesh, sweep)) == 3 and "could not check" in caplog.text
