@@ -38,7 +38,7 @@ def lacks_in(log: str) -> Iterator[str]:
             "seeded a generator with a float, which gives other numbers on nodes because "
             f"{NARROW}; use an integer or a string as the seed, {WIDEN}"
         )
-    if "pattern" in found and sys.version_info >= refusals.FILES_MATCH_SINCE:
+    if "pattern" in found:
         yield (
             "gave Path.glob a pattern that ends with '**', which finds only folders in the nodes' "
             "Python 3.11; end it with '**/*' to find files too, or with '**/' for only folders"
