@@ -20,6 +20,7 @@ from harness.tlog.witnessed import (
     witness_args,
     witnessed_receipt,
 )
+from harness.tools.packages import succeed
 from harness.wait import eventually
 
 BUILD = Path(__file__).resolve().parents[2] / "lib/tlog/peers/build"
@@ -29,9 +30,7 @@ BUILD = Path(__file__).resolve().parents[2] / "lib/tlog/peers/build"
 def tools(tmp_path_factory):
     directory = tmp_path_factory.mktemp("go")
     for name in ("litewitness", "witnessctl"):
-        command = [BUILD, "torchwood", directory / name, f"filippo.io/torchwood/cmd/{name}"]
-        built = subprocess.run(command, capture_output=True, text=True)
-        assert built.returncode == 0, built.stderr
+        succeed(BUILD, "torchwood", directory / name, f"filippo.io/torchwood/cmd/{name}")
     return directory
 
 

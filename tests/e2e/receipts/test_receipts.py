@@ -13,6 +13,7 @@ from harness import modules, tasks
 from harness.expect import b64, ok, problem, status
 from harness.node import FakeNode
 from harness.tlog.receipt_log import checked_log, checkpoint_of
+from harness.tools.packages import succeed
 from harness.wait import eventually
 
 
@@ -262,8 +263,7 @@ PEERS = pathlib.Path(__file__).parents[2] / "lib" / "tlog" / "peers"
 def sumdb(tmp_path_factory):
     """Go's own packages for such logs, as a program that checks a copy of one."""
     program = tmp_path_factory.mktemp("go") / "sumdb"
-    built = subprocess.run([PEERS / "build", "sumdb", program], capture_output=True, text=True)
-    assert built.returncode == 0, built.stderr
+    succeed(PEERS / "build", "sumdb", program)
     return program
 
 
