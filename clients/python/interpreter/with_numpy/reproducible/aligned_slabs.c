@@ -7,6 +7,7 @@
 // are aligned, the order therefore depends only on the function. Turning off address randomisation
 // would not be enough, since the lengths of paths also move the heap.
 
+#include <errno.h>
 #include <malloc.h>
 #include <stddef.h>
 #include <sys/prctl.h>
@@ -25,4 +26,10 @@ void* aligned_alloc(size_t alignment, size_t size) {
   const int is_slab =
       alignment == _Alignof(max_align_t) && size >= SMALLEST_SLAB && (size & (size - 1)) == 0;
   return memalign(is_slab ? SLAB_ALIGNMENT : alignment, size);
+}
+
+// Debian 12's libstdc++ allocates the slabs with the function above, and GCC 16's with this one.
+int posix_memalign(void** result, size_t alignment, size_t size) {
+  *result = aligned_alloc(alignment, size);
+  return *result ? 0 : ENOMEM;
 }
