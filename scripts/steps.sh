@@ -50,8 +50,8 @@ part lifetimes 3 mesh sanitized_lifetimes fuzz
 
 step tsan 'ThreadSanitizer'
 part build 12 units build tsan threaded_tests vcpd vcp vcp-node
-part units 6 units sanitized_units tsan threaded_tests threads 1 1
-part lifetimes 3 mesh sanitized_lifetimes tsan
+part units 6 'units !suppressions' sanitized_units tsan threaded_tests threads 1 1
+part lifetimes 3 'mesh !suppressions' sanitized_lifetimes tsan
 
 step slow 'The slow tests'
 part manual 5 tree test_slowly manual 1 1
@@ -205,7 +205,7 @@ shares 3 tests 8 mesh sanitized_api fuzz others
 
 step tsan-api 'Black-box tests with ThreadSanitizer'
 part manual 3 tree sanitized_api tsan manual 1 1
-shares 3 tests 8 mesh sanitized_api tsan others
+shares 3 tests 8 'mesh !suppressions' sanitized_api tsan others
 
 step pgo 'The profile-guided build'
 part build 35 programs build_pgo

@@ -26,6 +26,9 @@ unread linters .clang-format clients/python/layers.toml mypy.ini ruff.toml \
 # Only the steps `sources` and `tidy` use these.
 unread clang_tidy .clang-tidy scripts/{check-tidy,unlinted.txt} @tool/clang-tidy-19
 
+# Only ThreadSanitizer follows these.
+unread suppressions scripts/tsan.suppressions
+
 # No program contains the manual. It is read by the tests that follow it, and by those that install it.
 unread manual docs/ SECURITY.md {,clients/python/,examples/}README.md \
   tests/{e2e,lib/tlog/vectors,lib/zk/data,lib/zk/peers}/README.md
@@ -86,7 +89,7 @@ unread version clients/python/pyproject.toml
 # These read the tree as a whole: they check it, pack it, or copy it for a reader of the manual.
 unread tree slurm checkouts
 
-unread plain tree runner linters clang_tidy manual manual_tools
+unread plain tree runner linters clang_tidy suppressions manual manual_tools
 
 # Black-box tests of a mesh.
 unread mesh plain unit_tests benchmarks toolchain inference
@@ -114,7 +117,7 @@ unread programs cpp unit_tests benchmarks !tests/e2e/harness/
 # Tests that reach the sandbox through `vcp run`. Nothing is installed, and no example is used.
 unread sandbox plain python_client coordinator node other_commands version browsers peers \
   bench/ deploy/ examples/ scripts/{build-pgo,check-packages,compose,fuzz,generate-responses} \
-  scripts/{progress.py,quickstart,release,tsan.suppressions} tests/ \
+  scripts/{progress.py,quickstart,release} tests/ \
   cmake/{Package.cmake,ReplayPage.cmake,Testing.cmake,environment.yml}
 
 # pytest loads these for every black-box test. The subfolders that are left out play parts of a mesh.

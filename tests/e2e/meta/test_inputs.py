@@ -103,6 +103,11 @@ def test_the_site_concerns_only_the_readers_of_the_whole_tree(after_changing: An
                           "tests/e2e/docs/site_suite.py") == parts(WHOLE_TREE)
 
 
+def test_suppressions_concern_only_the_thread_sanitizer(after_changing: Any) -> None:
+    assert after_changing("scripts/tsan.suppressions") == parts(
+        f"{WHOLE_TREE} tsan.units tsan.lifetimes tsan-api.*")
+
+
 def test_the_server_and_other_commands_do_not_concern_the_sandbox(after_changing: Any) -> None:
     listed = after_changing(
         "src/scheduler/**/*", "include/vcp/scheduler/*", "src/server/**/*", "src/cli/exec/*",
