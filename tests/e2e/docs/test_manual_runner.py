@@ -34,6 +34,8 @@ def test_a_wrong_marker_is_refused(marker):
     ("100 the", "100 the\n69 or", False),
     ("a\nb", "a b", False),
     ("OK", "vcp: running: n1 is still compiling\n\x1b[32mOK\x1b[0m", True),
+    ("OK", "vcp: checking: the coordinator first verifies other tasks\nOK", True),
+    ("OK", "vcp: repairing: 56 repairs are unfinished\nOK", True),
     ("OK", "vcp: trap: unreachable\nOK", False),
     ("019c13f0-7a52-7000-8f4e-2d6a51b0c9e1", "01a20f77-0000-7000-8000-000000000000", True),
     ("019c13f0-7a52-7000-8f4e-2d6a51b0c9e1", "none", False),

@@ -37,7 +37,8 @@ SHAPES = [
     r"^id: \d+$",  # the id of a server-sent event
 ]
 # Colours, and the notes that clients print only if a machine is slow enough to keep them waiting.
-IGNORED = re.compile(r"\x1b\[[0-9;]*m|^vcp: (?:pending|running|verifying|replaying)\b.*\n"
+IGNORED = re.compile(r"\x1b\[[0-9;]*m"
+                     r"|^vcp: (?:pending|running|verifying|replaying|checking|repairing)\b.*\n"
                      r"|^task \S+ is waiting: .*compiling.*\n", re.MULTILINE)
 
 
