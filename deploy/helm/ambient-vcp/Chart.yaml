@@ -2,5 +2,5 @@
 apiVersion: v2
 name: ambient-vcp
 description: Coordinators and ephemeral nodes of Ambient VCP
-version: 0.7.0
-appVersion: 0.7.0
+version: 0.8.0
+appVersion: 0.8.0

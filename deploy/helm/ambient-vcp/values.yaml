@@ -6,7 +6,7 @@ fullnameOverride: "" # replaces RELEASE in all names, for example if a parent ch
 imagePullSecrets: [] # such as [{name: registry}]
 
 coordinator:
-  image: vcpd:0.7.0 # built from deploy/containers/vcpd.Dockerfile
+  image: vcpd:0.8.0 # built from deploy/containers/vcpd.Dockerfile
 
   # More than one needs postgresqlSecret and keysSecret. Only the leader is ever ready, so do not
   # use `helm --wait`, and delete the pods yourself to update them, the leader last.
@@ -41,7 +41,7 @@ coordinator:
   extraVolumeMounts: [] # such as [{name: ca, mountPath: /ca, readOnly: true}]
 
 nodes:
-  image: vcp-node:0.7.0 # built from deploy/containers/vcp-node.Dockerfile
+  image: vcp-node:0.8.0 # built from deploy/containers/vcp-node.Dockerfile
   replicas: 2 # ignored with KEDA
 
   # Has the key `token`, from `vcp tokens create --role join --ephemeral`. The pods wait for it. By
