@@ -5,11 +5,14 @@
 # cmake/wasmtime is built once, beside the C++. It is kept under ${XDG_CACHE_HOME:-~/.cache}/ambient-vcp,
 # in a directory named after everything that went in.
 
-# Earlier patch releases lack fixes of the sandbox, and crash on a setting that we use.
-set(_wasmtime_oldest 48.0.10)
-set(_wasmtime_too_new 49)
-set(_wasmtime_rust 1.100)
 set(_wasmtime_crate "${CMAKE_CURRENT_LIST_DIR}/wasmtime")
+# An installed one must be as new as the one that we build. Earlier patch releases lack fixes of the
+# sandbox, and some abort on a setting that we use.
+file(READ "${_wasmtime_crate}/Cargo.lock" _wasmtime_lock)
+string(REGEX MATCH "name = \"wasmtime\"\nversion = \"(([0-9]+)[0-9.]+)\"" _ "${_wasmtime_lock}")
+set(_wasmtime_locked "${CMAKE_MATCH_1}")
+math(EXPR _wasmtime_too_new "${CMAKE_MATCH_2} + 1")
+set(_wasmtime_rust 1.100)
 # Rust's name for the system that the programs will run on, if that is not this one.
 set(_wasmtime_target "")
 if(CMAKE_CROSSCOMPILING)
@@ -24,14 +27,6 @@ function(_wasmtime_version include out)
   endif()
   string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" version "${line}")
   set(${out} "${version}" PARENT_SCOPE)
-endfunction()
-
-# Sets `out` to the version of the engine that the crate in cmake/wasmtime builds. Its C API has releases of
-# its own, so that the header may state another one.
-function(_wasmtime_locked_version out)
-  file(READ "${_wasmtime_crate}/Cargo.lock" lock)
-  string(REGEX MATCH "name = \"wasmtime\"\nversion = \"([0-9.]+)\"" found "${lock}")
-  set(${out} "${CMAKE_MATCH_1}" PARENT_SCOPE)
 endfunction()
 
 # A validator for find_program, which rejects a cargo or a rustc that is too old.
@@ -112,10 +107,10 @@ find_path(Wasmtime_INCLUDE_DIR wasmtime.h)
 # A library from elsewhere might not have the version that the headers state.
 find_library(Wasmtime_LIBRARY NAMES libwasmtime.a wasmtime HINTS "${Wasmtime_INCLUDE_DIR}/../lib")
 _wasmtime_version("${Wasmtime_INCLUDE_DIR}" Wasmtime_VERSION)
-if(Wasmtime_INCLUDE_DIR AND (Wasmtime_VERSION VERSION_LESS _wasmtime_oldest
+if(Wasmtime_INCLUDE_DIR AND (Wasmtime_VERSION VERSION_LESS _wasmtime_locked
                              OR Wasmtime_VERSION VERSION_GREATER_EQUAL _wasmtime_too_new))
   message(NOTICE "Passing over Wasmtime ${Wasmtime_VERSION} in ${Wasmtime_INCLUDE_DIR}: "
-                 "the sandbox needs ${_wasmtime_oldest} or a later patch release.")
+                 "the sandbox needs ${_wasmtime_locked} or a later patch release.")
   unset(Wasmtime_INCLUDE_DIR CACHE)
   unset(Wasmtime_LIBRARY CACHE)
 endif()
@@ -126,7 +121,7 @@ if(NOT Wasmtime_LIBRARY OR NOT Wasmtime_INCLUDE_DIR)
   find_program(RUSTC_EXECUTABLE rustc PATHS "$ENV{HOME}/.cargo/bin" VALIDATOR _wasmtime_is_recent)
   if(CARGO_EXECUTABLE AND RUSTC_EXECUTABLE)
     _wasmtime_cache_directory(_wasmtime_directory)
-    _wasmtime_locked_version(Wasmtime_VERSION)
+    set(Wasmtime_VERSION ${_wasmtime_locked})
     set(Wasmtime_INCLUDE_DIR "${_wasmtime_directory}/include")
     set(Wasmtime_LIBRARY "${CMAKE_CURRENT_BINARY_DIR}/libwasmtime.a")
     _wasmtime_write_headers("${Wasmtime_INCLUDE_DIR}")

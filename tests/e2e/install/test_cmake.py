@@ -54,7 +54,7 @@ def test_a_release_also_optimises_code_that_runs_rarely(tmp_path, option):
 
 
 @pytest.mark.parametrize(("version", "is_used"), [
-    ("48.0.0", False), ("48.0.9", False), ("48.0.10", True), ("50.0.1", False)])
+    ("48.0.0", False), ("48.0.10", False), ("48.0.99", True), ("49.0.0", False)])
 def test_an_installed_wasmtime_is_used_only_with_its_fixes(tmp_path, version, is_used):
     prefix, build = tmp_path / "prefix", tmp_path / "build"
     (prefix / "lib").mkdir(parents=True)
