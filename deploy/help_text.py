@@ -91,14 +91,14 @@ class Command:
     intro: str
     arguments: str  # The positional arguments, as the usage line shows them.
     options: tuple[Option, ...]
-    subcommands: tuple["Command", ...]
+    subcommands: tuple[Command, ...]
     examples: tuple[str, ...]
 
     @property
     def name(self) -> str:
         return " ".join(self.words)
 
-    def descendants(self) -> Iterator["Command"]:
+    def descendants(self) -> Iterator[Command]:
         """Yields the subcommands at every depth, each before its own."""
         for command in self.subcommands:
             yield command

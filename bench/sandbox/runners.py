@@ -25,7 +25,7 @@ class Run:
     status: int = 0
     log: str = ""
 
-    def checked(self, name: str) -> "Run":
+    def checked(self, name: str) -> Run:
         """Returns this run if it succeeded, and otherwise ends the benchmark."""
         if self.status != 0:
             sys.exit(f"{name} failed with status {self.status}: {self.log.strip()}")

@@ -5,6 +5,7 @@ import asyncio
 import dataclasses
 import datetime
 import functools
+import itertools
 import os
 import random
 import signal
@@ -78,7 +79,7 @@ class Point:
 
 
 WAYS = {
-    "call": lambda mesh, f, rows, **it: [*map(mesh.function(**it)(f), *zip(*rows, strict=True))],
+    "call": lambda mesh, f, rows, **it: [*itertools.starmap(mesh.function(**it)(f), rows)],
     "map": lambda mesh, f, rows, **it: [*mesh.function(**it)(f).map(*zip(*rows, strict=True))],
     "executor.submit": lambda mesh, f, rows, **it: [
         executor.submit(f, *row).result() for executor in [mesh.executor(**it)] for row in rows],

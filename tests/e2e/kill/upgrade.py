@@ -35,7 +35,7 @@ class Upgraded(Troubled):
                                  args=labels, url=f"{self.leader.url},{self.other.url}").start()
                        for name in ("real-0", "real-1")]
 
-    def crash(self) -> "Upgraded":
+    def crash(self) -> Upgraded:
         if not self._steps:
             return super().crash()
         self._let_nodes_work()

@@ -73,7 +73,7 @@ def test_errors_cover_an_evaluation(fl, summaries, draw, edges, high, low, sprea
 
     ill, noisy_ill = summaries(draw.normal(high, spread, 400), edges)
     well, noisy_well = summaries(draw.normal(low, spread, 4600), edges)
-    assert_covered(evaluate(ill, well), list(map(evaluate, noisy_ill, noisy_well)))
+    assert_covered(evaluate(ill, well), list(map(evaluate, noisy_ill, noisy_well, strict=True)))
 
 
 def test_rounding_does_not_bias_many_equal_values(summaries, np):

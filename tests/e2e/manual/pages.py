@@ -52,7 +52,7 @@ class Block:
     text: str
     marker: str | None = None
     argument: str | None = None
-    output: "Block | None" = None
+    output: Block | None = None
 
     def __str__(self):
         return f"{self.page}:{self.line}"

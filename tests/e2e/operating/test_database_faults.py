@@ -146,7 +146,7 @@ FAULTS = {
 @pytest.mark.clock
 @pytest.mark.parametrize("operation", OPERATIONS)
 @pytest.mark.parametrize("fault", FAULTS)
-def test_cell(matrix: "Matrix", request: pytest.FixtureRequest, operation: str, fault: str) -> None:
+def test_cell(matrix: Matrix, request: pytest.FixtureRequest, operation: str, fault: str) -> None:
     matrix.start_from(request.node)
     matrix.check(operation, fault)
 

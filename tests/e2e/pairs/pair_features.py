@@ -22,7 +22,7 @@ class Options:
     remote: tuple[str, ...] = ()  # flags for a submission only
     members: Json = field(default_factory=dict)  # for the API and for Python
 
-    def __add__(self, other: "Options") -> "Options":
+    def __add__(self, other: Options) -> Options:
         members = dict(self.members)
         for name, value in other.members.items():
             if isinstance(value, dict):

@@ -47,7 +47,7 @@ def mesh(server, real_node, interpreter):
 
 def test_a_function_runs_on_nodes(mesh):
     @mesh.function
-    def areas(radii: "list[float]", *, digits=2) -> "list[float]":
+    def areas(radii: "list[float]", *, digits=2) -> "list[float]":  # noqa: UP037
         """Uses a standard library module that is imported at the top of this file."""
         return [round(math.pi * r * r, digits) for r in radii]
 

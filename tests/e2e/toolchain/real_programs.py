@@ -41,7 +41,7 @@ class Program:
     code: int = 0
     patched: bool = False  # Whether it gets Debian's patches.
     libraries: str = ""  # These are from `vcp-build library`.
-    needs: "Program | None" = None  # Its folder is beside this program's.
+    needs: Program | None = None  # Its folder is beside this program's.
     also_reads: str = ""  # These are files that no argument names.
 
     @property

@@ -20,7 +20,7 @@ from datetime import timedelta
 from itertools import islice
 from pathlib import Path
 from types import TracebackType
-from typing import Any, ParamSpec, TypeVar, overload
+from typing import Any, overload
 from urllib.parse import quote
 
 import httpx
@@ -54,9 +54,6 @@ from .tasks.saving import save_files, url_of, warn_of_failed_rows, warn_of_lost_
 from .tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
 from .tasks.waiting import AsyncTask
 from .tasks.work import BATCH, Stream, Work
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 Future = AsyncTask[Any] | concurrent.futures.Future[Any]  # a task of either kind of mesh
 
@@ -308,10 +305,10 @@ class AsyncMesh:
         return Map(self._work, plan)
 
     @overload
-    def function(self, function: Callable[P, T], /) -> AsyncFunction[P, T]: ...
+    def function[**P, T](self, function: Callable[P, T], /) -> AsyncFunction[P, T]: ...
 
     @overload
-    def function(
+    def function[**P, T](
         self, /, *, time_limit: int = ..., **options: Any
     ) -> Callable[[Callable[P, T]], AsyncFunction[P, T]]: ...
 
@@ -548,7 +545,7 @@ class AsyncMesh:
         """Yields a task's standard error live until the task ends. A line in brackets marks where a
         long log was cut or where it restarts."""
 
-        async def groups() -> AsyncGenerator[Sequence[str], None]:
+        async def groups() -> AsyncGenerator[Sequence[str]]:
             log = LiveLog()
             async with aclosing(self._follow(f"/tasks/{task_id}/events", {})) as stream:
                 async for events in stream:
@@ -561,7 +558,7 @@ class AsyncMesh:
 
     async def _follow(
         self, path: str, params: Mapping[str, str | list[str]], after: int | None = None
-    ) -> AsyncGenerator[Sequence[Event], None]:
+    ) -> AsyncGenerator[Sequence[Event]]:
         """Yields a stream's events in groups, and resumes the stream when the connection breaks."""
         while True:
             headers = {} if after is None else {"Last-Event-ID": str(after)}

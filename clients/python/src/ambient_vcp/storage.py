@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 from urllib.parse import quote
 
@@ -21,7 +21,7 @@ def before(name: str, age: timedelta | None) -> dict[str, str]:
         return {}
     if age < timedelta():
         raise ValueError("older_than must not be negative")
-    return {name: (datetime.now(timezone.utc) - age).isoformat(timespec="milliseconds")}
+    return {name: (datetime.now(UTC) - age).isoformat(timespec="milliseconds")}
 
 
 async def delete_one(api: Api, collection: str, id: str, **query: str) -> None:

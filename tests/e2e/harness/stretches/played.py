@@ -34,7 +34,7 @@ class Recording:
     task: Json
 
     @classmethod
-    def of(cls, daemon: Any, start_node: Callable[[str], Any], source: str) -> "Recording":
+    def of(cls, daemon: Any, start_node: Callable[[str], Any], source: str) -> Recording:
         """Records the node that `start_node` starts for a URL."""
         answers: dict[int, Answer] = {}  # by epoch, since a node may repeat a report
 

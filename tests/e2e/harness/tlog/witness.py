@@ -69,7 +69,7 @@ def respond(out: BinaryIO, status: int, body: str, *headers: str) -> None:
     out.write("\r\n".join(lines).encode() + content)
 
 
-def honest(witness: "Witness", request: bytes, out: BinaryIO) -> None:
+def honest(witness: Witness, request: bytes, out: BinaryIO) -> None:
     respond(out, *witness.add_checkpoint(request))
 
 

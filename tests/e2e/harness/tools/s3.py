@@ -55,7 +55,7 @@ class S3Server:
     def configure(self) -> None:
         """Does what the running server needs before it accepts the keys."""
 
-    def start(self) -> "S3Server":
+    def start(self) -> S3Server:
         environment = {"PATH": os.environ["PATH"], "HOME": str(self.directory), **self.variables()}
         with (self.directory / "log").open("ab") as log:
             self.process = subprocess.Popen(self.command(), cwd=self.directory, env=environment,
@@ -83,7 +83,7 @@ class S3Server:
             return self.request("PUT", f"/{bucket}/probe", body=b"x")[0] == 200
         return False
 
-    def new_bucket(self) -> "Bucket":
+    def new_bucket(self) -> Bucket:
         bucket = Bucket(self, f"bucket-{next(self.numbers)}")
         bucket.call("PUT", "")
         return bucket

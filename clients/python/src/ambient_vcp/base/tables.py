@@ -6,7 +6,6 @@ from __future__ import annotations
 import html
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
-from typing import TypeVar
 
 SHOWN = 50  # rows
 
@@ -22,10 +21,7 @@ class Row(ABC):
         return _table([self])
 
 
-R = TypeVar("R", bound=Row)
-
-
-class Table(list[R]):
+class Table[R: Row](list[R]):
     """A list that a notebook shows as a table."""
 
     def _repr_html_(self) -> str:

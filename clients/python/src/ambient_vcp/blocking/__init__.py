@@ -7,7 +7,7 @@ import atexit
 import functools
 from collections.abc import Callable, Coroutine, Iterator
 from types import TracebackType
-from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
+from typing import Any, Concatenate, overload
 
 from ..base.tables import Table
 from ..functions.seeds import Seeds
@@ -25,12 +25,8 @@ from .loop import Loop
 
 __all__ = ["Blobs", "Function", "Mesh", "Models", "Sets", "Task"]
 
-A = TypeVar("A")
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-class _Blocking(Generic[A]):
+class _Blocking[A]:
     """The blocking form of an AsyncMesh, or of a part of it such as its sets."""
 
     def __init__(self, loop: Loop, wrapped: A) -> None:
@@ -38,7 +34,7 @@ class _Blocking(Generic[A]):
         self._async = wrapped
 
 
-def _blocking(
+def _blocking[A, **P, T](
     method: Callable[Concatenate[A, P], Coroutine[Any, Any, T]],
 ) -> Callable[Concatenate[_Blocking[A], P], T]:
     @functools.wraps(method)
@@ -48,7 +44,7 @@ def _blocking(
     return call
 
 
-def _submitting(
+def _submitting[**P, A, T](
     method: Callable[Concatenate[AsyncMesh, P], A], submit: Callable[[Loop, Callable[[], A]], T]
 ) -> Callable[Concatenate[Mesh, P], T]:
     @functools.wraps(method)
@@ -58,7 +54,7 @@ def _submitting(
     return call
 
 
-def _streaming(
+def _streaming[**P, A, T](
     method: Callable[Concatenate[AsyncMesh, P], A], iterate: Callable[[Loop, A], T]
 ) -> Callable[Concatenate[Mesh, P], T]:
     @functools.wraps(method)
@@ -218,10 +214,10 @@ class Mesh(_Blocking[AsyncMesh]):
     request = _blocking(AsyncMesh.request)
 
     @overload
-    def function(self, function: Callable[P, T], /) -> Function[P, T]: ...
+    def function[**P, T](self, function: Callable[P, T], /) -> Function[P, T]: ...
 
     @overload
-    def function(
+    def function[**P, T](
         self, /, *, time_limit: int = ..., **options: Any
     ) -> Callable[[Callable[P, T]], Function[P, T]]: ...
 

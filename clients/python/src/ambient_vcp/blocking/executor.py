@@ -11,7 +11,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from itertools import count, islice, repeat
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 from ..base.errors import CLOSED
 from ..functions.calls import Calls
@@ -25,9 +25,6 @@ from .futures import Function, Task, submit_one
 from .loop import Loop
 from .unread import Outcome, UnreadFailures
 from .waits import SLICE_SECONDS
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class Executor(concurrent.futures.Executor):
@@ -52,7 +49,7 @@ class Executor(concurrent.futures.Executor):
         self._group = work.waiting.group("the executor")  # Each map has its own.
         self._group.has_futures = True
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Task[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Task[T]:
         """Calls a function without waiting for its result. The coordinator has stored the call
         when this returns."""
         function = self._remote(fn)
@@ -61,7 +58,7 @@ class Executor(concurrent.futures.Executor):
             tasks.append(submit_one(self._loop, lambda: submit(args, kwargs, self._group, seed)))
         return tasks[0]
 
-    def map(
+    def map[T](
         self,
         fn: Callable[..., T],
         *iterables: Iterable[Any],
@@ -146,7 +143,7 @@ class Executor(concurrent.futures.Executor):
         elif error.args != (CLOSED,):  # Tasks keep running after their mesh is closed.
             task._outcome.record(error)
 
-    def _submit_rows(
+    def _submit_rows[T](
         self,
         function: Function[Any, T],
         shared: Calls,
@@ -168,7 +165,7 @@ class Executor(concurrent.futures.Executor):
             raise
         return calls
 
-    def _results(
+    def _results[T](
         self,
         calls: deque[tuple[Task[T], str]],
         submit_more: Callable[[int], list[tuple[Task[T], str]]] | None,

@@ -9,7 +9,7 @@ import functools
 import threading
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from contextlib import suppress
-from typing import Any, Generic, ParamSpec, TypeVar
+from typing import Any
 
 from ..functions import AsyncFunction
 from ..functions.calls import Calls
@@ -21,11 +21,8 @@ from .loop import Loop, pass_on
 from .unread import Outcome
 from .waits import slices
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-class Task(concurrent.futures.Future[T]):
+class Task[T](concurrent.futures.Future[T]):
     """A submitted task, as a future that works with `concurrent.futures.wait` and `as_completed`.
 
     `result()` raises TaskFailed if the task fails. Callbacks run one after another in a thread of
@@ -142,7 +139,7 @@ class Task(concurrent.futures.Future[T]):
         return self.info()._repr_html_()
 
 
-def submit_one(loop: Loop, submit: Callable[[], Coroutine[Any, Any, AsyncTask[T]]]) -> Task[T]:
+def submit_one[T](loop: Loop, submit: Callable[[], Coroutine[Any, Any, AsyncTask[T]]]) -> Task[T]:
     """Submits a task and returns a future for it."""
 
     async def made() -> Task[T]:
@@ -151,7 +148,7 @@ def submit_one(loop: Loop, submit: Callable[[], Coroutine[Any, Any, AsyncTask[T]
     return loop.run(made())
 
 
-def submit_many(
+def submit_many[T](
     loop: Loop, submit: Callable[[], Coroutine[Any, Any, list[AsyncTask[T]]]]
 ) -> list[Task[T]]:
     async def made() -> list[Task[T]]:
@@ -160,7 +157,7 @@ def submit_many(
     return loop.run(made())
 
 
-class Function(Generic[P, T]):
+class Function[**P, T]:
     """A function whose calls run on nodes, in CPython for WASI.
 
     The function is sent as source code, with the helpers, classes and constants that it uses.

@@ -11,7 +11,7 @@ import threading
 from collections.abc import Callable, Coroutine, Iterator
 from concurrent.futures import FIRST_COMPLETED
 from contextlib import suppress
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 from ..base.errors import CLOSED, FORKED, MeshError
 from ..many.maps import Map, Reader
@@ -23,9 +23,6 @@ from .waits import join, slices
 # A cleanup runs at exit or in the garbage collector, where the waiting thread may hold a lock that
 # the background thread needs. This timeout breaks the deadlock.
 CLEANUP_SECONDS = 60
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class Loop:
@@ -45,7 +42,7 @@ class Loop:
         self._thread = threading.Thread(target=self._serve, name="mesh", daemon=True)
         self._thread.start()
 
-    def run(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    def run[T](self, coroutine: Coroutine[Any, Any, T]) -> T:
         """Runs a coroutine and returns its result. If this thread is interrupted, cancels the
         coroutine and waits until it has ended."""
         try:
@@ -55,7 +52,7 @@ class Loop:
             raise
         return self.call(lambda: coroutine)
 
-    def call(self, create: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    def call[T](self, create: Callable[[], Coroutine[Any, Any, T]]) -> T:
         """Like `run`, for a function that creates the coroutine."""
         ended: concurrent.futures.Future[T] = concurrent.futures.Future()
         running: list[asyncio.Task[T]] = []
@@ -82,7 +79,7 @@ class Loop:
             raise MeshError(CLOSED)
         return ended.result()
 
-    def iterate(self, stream: Stream[T]) -> Iterator[T]:
+    def iterate[T](self, stream: Stream[T]) -> Iterator[T]:
         """Yields the items of a stream, and closes it when the iterator is closed or dropped."""
 
         async def next_group() -> tuple[T, ...] | None:
@@ -97,7 +94,7 @@ class Loop:
         finally:
             self.clean_up(stream.aclose)
 
-    def iterate_map(self, map: Map[T]) -> Iterator[T]:
+    def iterate_map[T](self, map: Map[T]) -> Iterator[T]:
         """Yields the results of a map, and reads its input in the caller's thread."""
         prepare = self.call(map.plan.preparer)
         window = map.plan.window(map.work)
@@ -179,7 +176,9 @@ class Loop:
         with suppress(RuntimeError):  # Another thread has closed the loop, which ends every wait.
             self._loop.call_soon_threadsafe(callback)
 
-    def _wait_for(self, ended: concurrent.futures.Future[T], timeout: float | None = None) -> None:
+    def _wait_for(
+        self, ended: concurrent.futures.Future[Any], timeout: float | None = None
+    ) -> None:
         for seconds in slices(timeout):
             if concurrent.futures.wait([ended, self._stopped], seconds, FIRST_COMPLETED).done:
                 return
@@ -203,7 +202,7 @@ class _LastingExecutor(concurrent.futures.ThreadPoolExecutor):
     """The threads in which asyncio resolves host names. Python stops them when the main thread
     ends; from then on, the caller does the work itself."""
 
-    def submit(
+    def submit[**P, T](
         self, function: Callable[P, T], /, *args: P.args, **options: P.kwargs
     ) -> concurrent.futures.Future[T]:
         with suppress(RuntimeError):
@@ -220,7 +219,7 @@ async def _cancel_other_coroutines() -> None:
     await asyncio.gather(*others, return_exceptions=True)
 
 
-def pass_on(task: asyncio.Future[T], to: concurrent.futures.Future[T]) -> None:
+def pass_on[T](task: asyncio.Future[T], to: concurrent.futures.Future[T]) -> None:
     """Copies a finished future's outcome to another future."""
     if task.cancelled():
         concurrent.futures.Future.cancel(to)

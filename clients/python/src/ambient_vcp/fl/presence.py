@@ -7,13 +7,12 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 
 from ..base.errors import ApiError, MeshError, Unreachable, logger
 
-T = TypeVar("T")
 Request = Callable[..., httpx.Response]  # like `Mesh.request`
 
 VALID_SECONDS = 30  # A client that has been silent for this long is replaced in its cohort.
@@ -21,7 +20,7 @@ LEAVE_SECONDS = 2.0  # An unreachable coordinator delays Ctrl-C by at most this 
 RETRY_SECONDS = 10.0
 
 
-def outlasting(request: Callable[..., T], has_succeeded: bool = False) -> Callable[..., T]:
+def outlasting[T](request: Callable[..., T], has_succeeded: bool = False) -> Callable[..., T]:
     """Returns a `request` that waits out any outage, and logs a warning while it does.
 
     Until one request has succeeded it fails as usual, so that a wrong address is noticed.

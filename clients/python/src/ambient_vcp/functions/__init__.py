@@ -6,7 +6,7 @@ from __future__ import annotations
 import functools
 from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping
 from types import CodeType, FunctionType
-from typing import Any, Generic, ParamSpec, TypeVar
+from typing import Any
 
 from ..base.errors import warn
 from ..many.maps import Map, Plan, Prepare, accepts, take_return_exceptions
@@ -18,11 +18,8 @@ from .calls import Calls
 from .environment import Environments
 from .remote import Remote
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-class AsyncFunction(Generic[P, T]):
+class AsyncFunction[**P, T]:
     """The asyncio version of Function."""
 
     def __init__(

@@ -10,15 +10,12 @@ import dis
 import functools
 import inspect
 import io
-import itertools
 import linecache
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from importlib.machinery import SourceFileLoader
 from types import CodeType, FunctionType
-
-from ..base.syntax import parse
 
 LAZY_ANNOTATIONS = __future__.annotations.compiler_flag
 DEFAULT_PYTHON, NEWEST_PYTHON = (3, 11), (3, 13)  # on nodes
@@ -82,7 +79,7 @@ class Source:
 
     def syntax_error(self, version: tuple[int, int]) -> str:
         try:
-            parse(self.head + self.text + self.tail, feature_version=version)
+            ast.parse(self.head + self.text + self.tail, feature_version=version)
         except SyntaxError as error:
             return error.msg
         return ""
@@ -122,7 +119,7 @@ def _source(code: CodeType, file: str, is_comparable: bool) -> Source:
 def _lines_around(code: CodeType, file: str) -> list[str]:
     if file == TIMED_CELL:
         return _timed_cell(code)
-    # Python 3.13 keeps what was typed at its prompt, but `inspect` cannot find that from code.
+    # Python keeps what was typed at its prompt, but `inspect` cannot find that from code.
     typed: list[str] = getattr(linecache, "_getlines_from_code", lambda _: [])(code)
     return typed or inspect.findsource(code)[0]
 
@@ -155,7 +152,7 @@ def _reloaded(code: CodeType, file: str, whole: str) -> Source | None:
 @functools.lru_cache(maxsize=32)
 def _as_autoreload_compiles(whole: str) -> str:
     """Removes a file's layout and its future statements, both of which can affect bytecode."""
-    tree = parse(whole)
+    tree = ast.parse(whole)
     tree.body = [it for it in tree.body if getattr(it, "module", None) != "__future__"]
     return ast.unparse(tree)
 
@@ -205,21 +202,17 @@ def _meaning(code: CodeType) -> list[object]:
         return sum(step.offset < offset for step in steps)
 
     meaning: list[object] = [code.co_varnames, counts, flags]
-    for entry in getattr(dis.Bytecode(code), "exception_entries", ()):  # since Python 3.11
+    for entry in dis.Bytecode(code).exception_entries:  # type: ignore[attr-defined]
         meaning.append([place(entry.start), place(entry.end), place(entry.target)])
-    for step, following in itertools.pairwise([*steps, steps[0]]):
+    for step in steps:
         if isinstance(step.argval, CodeType):
             operand: object = _meaning(step.argval)
-        elif following.opname == "MAKE_FUNCTION":  # Python 3.10 loads a qualified name here.
-            operand = None
-        elif step.opcode in dis.hasjrel or step.opcode in dis.hasjabs:
+        elif step.opcode in dis.hasjump:
             operand = place(step.argval)
-        elif step.opname == "KW_NAMES":  # The `dis` of Python 3.11 does not look these up.
-            operand = code.co_consts[step.arg or 0]
         else:
             is_set = isinstance(step.argval, frozenset)
             operand = sorted(map(repr, step.argval)) if is_set else repr(step.argval)
-        meaning.append((step.opname.replace("LOAD_METHOD", "LOAD_ATTR"), operand))
+        meaning.append((step.opname, operand))
     return meaning
 
 
@@ -232,7 +225,7 @@ def _compiled(whole: str, file: str) -> list[CodeType]:
 def _definitions(whole: str) -> list[tuple[Definition, str | None]]:
     """Returns a file's functions, each with the name of the nearest class around it."""
     found: list[tuple[Definition, str | None]] = []
-    pending: list[tuple[ast.AST, str | None]] = [(parse(whole), None)]
+    pending: list[tuple[ast.AST, str | None]] = [(ast.parse(whole), None)]
     while pending:
         node, owner = pending.pop()
         if isinstance(node, Definition):

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-import importlib
+import annotationlib
 import inspect
 import typing
 from typing import Any
@@ -19,10 +19,9 @@ def send_annotations(layer: Layer, tree: Any, owner: Any) -> None:
     try:
         found = inspect.get_annotations(owner)
         texts = {name: inspect.formatannotation(it) for name, it in found.items()}
-    except NameError:  # Python 3.14 evaluates them only now, and one may name an undefined type.
-        library = importlib.import_module("annotationlib")
-        found = library.get_annotations(owner, format=library.Format.FORWARDREF)
-        texts = library.get_annotations(owner, format=library.Format.STRING)
+    except NameError:  # They are evaluated only now, and one may name an undefined type.
+        found = annotationlib.get_annotations(owner, format=annotationlib.Format.FORWARDREF)
+        texts = annotationlib.get_annotations(owner, format=annotationlib.Format.STRING)
     if found:
         sent = {
             name: it if _needs_no_package(layer, it) else texts[name] for name, it in found.items()

@@ -150,10 +150,10 @@ def _send_defaults(layer: Layer, tree: Any, function: FunctionType, source: Sour
         return default
 
     if values:
-        defaults = {"__tuple__": list(map(encoded, names, values))}
+        defaults = {"__tuple__": list(map(encoded, names, values, strict=False))}
         layer.step(_stage(values), "set", tree, "__defaults__", defaults)
     if named := function.__kwdefaults__:
-        defaults = {"__items__": [list(named), list(map(encoded, named, named.values()))]}
+        defaults = {"__items__": [list(named), [encoded(*it) for it in named.items()]]}
         layer.step(_stage(named.values()), "set", tree, "__kwdefaults__", defaults)
 
 

@@ -63,7 +63,6 @@ def watch_refusals(layer: Layer) -> None:
     has_modules = habits.imports_files or habits.refers_to(IMPORTERS)
     has_modules |= "__import__" in habits.names
     has_unseen_code = has_modules or context.has_packages
-    globs_match_files = sys.version_info >= refusals.FILES_MATCH_SINCE
     needed: dict[Any, object] = {
         watcher: habits.refers_to(references) or any(re.match(references, it) for it in imports)
         for references, watcher in REFUSED.items()
@@ -78,7 +77,7 @@ def watch_refusals(layer: Layer) -> None:
         refusals.watch_hashes: habits.uses_hashes,
         refusals.watch_seeds: habits.refers_to(r"random\b.*") and habits.names & {"seed", "Random"},
         refusals.watch_dates: has_unseen_code or "strftime" in habits.names,
-        refusals.watch_patterns: globs_match_files and GLOBS & habits.names,
+        refusals.watch_patterns: GLOBS & habits.names,
     }
     watchers: list[Any] = [(watcher,) for watcher, is_needed in needed.items() if is_needed]
     if habits.refers_to(r"array\.array\b.*"):

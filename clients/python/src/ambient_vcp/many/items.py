@@ -76,5 +76,5 @@ def name_item(error: BaseException, index: int, values: str) -> None:
     if isinstance(error, TaskFailed):
         error._mention(item)
     else:
-        # This is `add_note`, which Python 3.10 lacks.
+        # Unlike `add_note`, this also works for a frozen dataclass.
         vars(error).setdefault("__notes__", []).append(item)

@@ -7,7 +7,7 @@ import inspect
 import time
 from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Iterator, Sequence, Sized
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ..base.errors import warn
 from ..base.progress import Progress, length
@@ -26,11 +26,9 @@ READING_SECONDS = 0.1
 Row = tuple[Any, ...]  # an item from each iterable
 Prepare = Callable[[Row], tuple[Any, Input]]  # returns a submission and its input
 
-T = TypeVar("T")
-
 
 @dataclass(frozen=True)
-class Plan(Generic[T]):
+class Plan[T]:
     """The description of a map."""
 
     columns: Sequence[Any]  # the caller's iterables
@@ -52,7 +50,7 @@ class Plan(Generic[T]):
         )
 
 
-class Map(Stream[T]):
+class Map[T](Stream[T]):
     """The results of a map, in order. Nothing is submitted until the first one is requested."""
 
     def __init__(self, work: Work, plan: Plan[T]) -> None:
@@ -122,7 +120,7 @@ class Reader:
         return self._window.add(submission, shown(row)) and self.is_lazy
 
 
-async def _groups(work: Work, plan: Plan[T]) -> AsyncGenerator[Sequence[T], None]:
+async def _groups[T](work: Work, plan: Plan[T]) -> AsyncGenerator[Sequence[T]]:
     prepare = await plan.preparer()
     window = plan.window(work)
     try:

@@ -6,7 +6,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ..base.errors import ApiError, MeshError, ResultsDiffer
 from ..base.progress import Progress
@@ -25,10 +25,8 @@ UNSENT_BYTES = 64 << 20  # Reading pauses while inputs of this size wait to be s
 Item = tuple[Any, Input | Content]  # a submission, possibly unfinished, and its input
 Finish = Callable[[list[Item]], Awaitable[Sequence[Submitted]]]
 
-T = TypeVar("T")
 
-
-class Window(Generic[T]):
+class Window[T]:
     """A queue that turns submissions into results, in order.
 
     The thread that reads the input calls `add` and the properties. Everything else runs in the

@@ -8,7 +8,7 @@ import os
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from ..base.errors import MeshError, warn
 from ..base.shared_lists import DEFAULT_MODELS
@@ -48,8 +48,6 @@ __all__ = [
 
 PROGRAM = "infer"
 LANGUAGE_MODEL = DEFAULT_MODELS["generate"]
-
-T = TypeVar("T")
 
 
 class AsyncModels:
@@ -319,7 +317,7 @@ class AsyncModels:
             warn(f"{failed} of {len(lines)} requests failed; their responses say why")
         return responses
 
-    async def _map(
+    async def _map[T](
         self, job: Job, items: list[Item], read: Callable[[str | None, Answer], T]
     ) -> list[T]:
         outcomes = await self._jobs.outcomes(job, items)

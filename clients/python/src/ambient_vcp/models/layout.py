@@ -46,4 +46,7 @@ def matches(path: str, patterns: Iterable[str]) -> bool:
     if "\\" in path or any(name.startswith(".") for name in names):
         return False
     split = (pattern.split("/") for pattern in patterns)
-    return any(len(parts) == len(names) and all(map(fnmatchcase, names, parts)) for parts in split)
+    return any(
+        len(parts) == len(names) and all(map(fnmatchcase, names, parts, strict=True))
+        for parts in split
+    )

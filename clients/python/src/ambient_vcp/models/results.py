@@ -6,15 +6,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 from ..base.errors import MeshError
 from ..sets.results import warn_of_items
 from ..tasks.answers import Answer, TaskFailed
 from .inputs import Item
 from .running import UNREADABLE, Computed
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -97,7 +95,7 @@ class Tensors(dict[str, Any]):
     answer: Answer
 
 
-def read_results(
+def read_results[T](
     items: Sequence[Item],
     outcomes: Sequence[Computed | Exception],
     read: Callable[[str | None, Computed], T],

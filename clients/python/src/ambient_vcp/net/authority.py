@@ -9,10 +9,9 @@ that vcpd issues, and is not a general verifier.
 from __future__ import annotations
 
 import ssl
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from hashlib import sha256
 from itertools import pairwise
-from typing import Any
 
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
@@ -36,7 +35,7 @@ def trusting_only(fingerprint: str) -> ssl.SSLContext:
     class Checked(ssl.SSLObject):
         def do_handshake(self) -> None:
             super().do_handshake()
-            if problem := _chain_problem(_chain_of(self), fingerprint):
+            if problem := _chain_problem(self.get_unverified_chain(), fingerprint):
                 raise ssl.SSLError(ssl.SSL_ERROR_SSL, problem)
 
     class Refused(ssl.SSLSocket):
@@ -49,14 +48,6 @@ def trusting_only(fingerprint: str) -> ssl.SSLContext:
     context.sslobject_class = Checked
     context.sslsocket_class = Refused
     return context
-
-
-def _chain_of(connection: Any) -> list[bytes]:
-    """Returns the certificates that the server sent, its own first, in DER."""
-    if hasattr(connection, "get_unverified_chain"):  # Python 3.13 made the method public.
-        return list(connection.get_unverified_chain() or [])
-    chain = connection._sslobj.get_unverified_chain() or []
-    return [ssl.PEM_cert_to_DER_cert(certificate.public_bytes()) for certificate in chain]
 
 
 def _chain_problem(sent: list[bytes], fingerprint: str) -> str | None:
@@ -97,7 +88,7 @@ def _verify_signature(certificate: x509.Certificate, issuer: x509.Certificate) -
 
 def _date_problem(certificate: x509.Certificate) -> str | None:
     start, end = _date(certificate, "not_valid_before"), _date(certificate, "not_valid_after")
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     if start <= now <= end:
         return None
     return (
@@ -110,4 +101,4 @@ def _date_problem(certificate: x509.Certificate) -> str | None:
 def _date(certificate: x509.Certificate, name: str) -> datetime:
     """Returns a date in UTC. cryptography 42 renamed these, and warns of the old names."""
     date: datetime = getattr(certificate, f"{name}_utc", None) or getattr(certificate, name)
-    return date.replace(tzinfo=timezone.utc)
+    return date.replace(tzinfo=UTC)

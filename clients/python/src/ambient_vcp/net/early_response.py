@@ -35,7 +35,7 @@ async def send_listening(request: httpx.Request, trust: ssl.SSLContext) -> httpx
     try:
         connecting = asyncio.open_connection(url.host, url.port or (443 if tls else 80), ssl=tls)
         reader, writer = await asyncio.wait_for(connecting, SILENCE_SECONDS)
-    except (OSError, asyncio.TimeoutError) as error:
+    except (TimeoutError, OSError) as error:
         raise httpx.ConnectError(str(error)) from error
     sending = asyncio.ensure_future(_send(request, writer))
     receiving = asyncio.ensure_future(_receive(reader))
@@ -44,7 +44,7 @@ async def send_listening(request: httpx.Request, trust: ssl.SSLContext) -> httpx
         if sending.done():
             sending.result()
         return _parse(await asyncio.wait_for(receiving, SILENCE_SECONDS), request)
-    except (asyncio.TimeoutError, http.client.HTTPException) as error:
+    except (TimeoutError, http.client.HTTPException) as error:
         raise httpx.ReadError("the connection broke during an upload") from error
     finally:
         sending.cancel()

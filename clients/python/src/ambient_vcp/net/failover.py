@@ -7,7 +7,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable
 from hashlib import sha256
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 
@@ -24,8 +24,6 @@ CHANGED = (
     "the download was interrupted and cannot be resumed, because the coordinator sends different "
     "content; start it again"
 )
-
-T = TypeVar("T")
 
 
 class Coordinators:
@@ -55,7 +53,7 @@ class Coordinators:
         if self.current == failed:
             self.current = successor or self._others(failed)[0]
 
-    async def unless_replaced(self, server: str, work: Awaitable[T]) -> T:
+    async def unless_replaced[T](self, server: str, work: Awaitable[T]) -> T:
         """Awaits a response from `server`. Raises a timeout if another coordinator takes over."""
         if len(self.urls) == 1:
             return await work
@@ -103,7 +101,7 @@ class Coordinators:
         return answer.status_code == 200 and b'"ready"' in answer.content  # not a login page
 
 
-def _ignore_error(task: asyncio.Future[T]) -> None:
+def _ignore_error[T](task: asyncio.Future[T]) -> None:
     if not task.cancelled():
         task.exception()
 

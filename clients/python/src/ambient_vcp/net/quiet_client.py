@@ -10,7 +10,7 @@ from __future__ import annotations
 import logging
 from collections.abc import AsyncIterator, Awaitable
 from contextvars import ContextVar
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 
@@ -19,7 +19,6 @@ from ..base.errors import logger
 # A logger's filter does not apply to its children. Before 0.24, httpx used the second name.
 LOGGERS = ("httpx", "httpx._client", "httpcore.connection", "httpcore.http11", "httpcore.proxy")
 
-T = TypeVar("T")
 
 _is_ours = ContextVar("is_ours", default=False)
 
@@ -48,7 +47,7 @@ class _QuietBody(httpx.AsyncByteStream):
         await _quietly(self._body.aclose())
 
 
-async def _quietly(work: Awaitable[T]) -> T:
+async def _quietly[T](work: Awaitable[T]) -> T:
     _is_ours.set(True)
     try:
         return await work

@@ -97,7 +97,7 @@ class Batches:
     def _submit(self, *batches: Batch, comparisons: Comparisons | None = None) -> list[Future]:
         """Sends batches. Calls that have been sent before keep their `comparisons`."""
         follow = functools.partial(self._follow, comparisons)
-        return list(map(follow, batches, self.sender.send([*batches])))
+        return list(map(follow, batches, self.sender.send([*batches]), strict=False))
 
     def _follow(
         self, comparisons: Comparisons | None, batch: Batch, sent: Sent | Exception

@@ -11,7 +11,7 @@ import weakref
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from concurrent.futures import CancelledError
 from itertools import islice
-from typing import Any, TypeVar
+from typing import Any
 
 from ..base.errors import logger, warn_of_difference
 from ..blocking import Function, Mesh
@@ -28,8 +28,6 @@ MIN_WINDOW = 32  # the unfinished batches of one map, on a small mesh
 BATCHES_PER_THREAD = 4
 BATCHES_PER_REQUEST = 8
 
-S = TypeVar("S")
-T = TypeVar("T")
 
 Work = Callable[..., Any]
 Callback = Callable[[Any], object] | None
@@ -82,7 +80,7 @@ class Pool:
         self._cancel()
         self._reports.warn_of_doubt(is_abandoned=any(error))
 
-    def apply(
+    def apply[T](
         self,
         func: Callable[..., T],
         args: Iterable[Any] = (),
@@ -91,7 +89,7 @@ class Pool:
         """Returns `func(*args, **kwds)`."""
         return self.apply_async(func, args, kwds).get()
 
-    def apply_async(
+    def apply_async[T](
         self,
         func: Callable[..., T],
         args: Iterable[Any] = (),
@@ -107,13 +105,13 @@ class Pool:
         result: AsyncResult[T] = AsyncResult(future, self._warn_after_apply, unread, is_single=True)
         return self._track(result, self._applied, callback, error_callback)
 
-    def map(
+    def map[S, T](
         self, func: Callable[[S], T], iterable: Iterable[S], chunksize: int | None = None
     ) -> list[T]:
         """Returns `func(item)` for each item. By default, short calls share tasks."""
         return self.starmap(func, zip(iterable), chunksize)
 
-    def map_async(
+    def map_async[S, T](
         self,
         func: Callable[[S], T],
         iterable: Iterable[S],
@@ -124,7 +122,7 @@ class Pool:
         """Starts `map` without waiting for its results."""
         return self.starmap_async(func, zip(iterable), chunksize, callback, error_callback)
 
-    def starmap(
+    def starmap[T](
         self,
         func: Callable[..., T],
         iterable: Iterable[Iterable[Any]],
@@ -139,7 +137,7 @@ class Pool:
                 batches.cancel()
             raise
 
-    def starmap_async(
+    def starmap_async[T](
         self,
         func: Callable[..., T],
         iterable: Iterable[Iterable[Any]],
@@ -150,7 +148,7 @@ class Pool:
         """Starts `starmap` without waiting for its results."""
         return self._start_map(func, iterable, chunksize, callback, error_callback, waits=False)
 
-    def _start_map(
+    def _start_map[T](
         self,
         func: Callable[..., T],
         iterable: Iterable[Iterable[Any]],
@@ -183,11 +181,13 @@ class Pool:
         _start_thread(feed)
         return result
 
-    def imap(self, func: Callable[[S], T], iterable: Iterable[S], chunksize: int = 1) -> Results[T]:
+    def imap[S, T](
+        self, func: Callable[[S], T], iterable: Iterable[S], chunksize: int = 1
+    ) -> Results[T]:
         """Yields `func(item)` for each item, in order."""
         return self._imap(func, iterable, chunksize, is_ordered=True)
 
-    def imap_unordered(
+    def imap_unordered[S, T](
         self, func: Callable[[S], T], iterable: Iterable[S], chunksize: int = 1
     ) -> Results[T]:
         """Yields `func(item)` for each item, as the calls finish."""
@@ -286,7 +286,7 @@ class Pool:
         except (Exception, SystemExit) as error:  # The caller's iterable may raise anything.
             yield failed(error)
 
-    def _track(
+    def _track[T](
         self, result: AsyncResult[T], batches: Batches, callback: Callback, error_callback: Callback
     ) -> AsyncResult[T]:
         waiting = [result]  # A future keeps its callbacks, which must not keep a dropped result.

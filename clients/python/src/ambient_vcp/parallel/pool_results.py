@@ -9,7 +9,7 @@ import threading
 from collections import deque
 from collections.abc import Callable, Iterable
 from concurrent.futures import CancelledError
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, cast
 
 from ..blocking.unread import Outcome, UnreadFailures
 from ..blocking.waits import slices
@@ -17,10 +17,8 @@ from .batches import Future
 
 WarnOfDoubt = Callable[[bool], None]  # Its argument says whether the job has failed.
 
-T = TypeVar("T")
 
-
-class AsyncResult(Generic[T]):
+class AsyncResult[T]:
     """The result of `apply_async`, `map_async` or `starmap_async`."""
 
     def __init__(
@@ -61,7 +59,7 @@ class AsyncResult(Generic[T]):
         return cast(T, results[0] if self._is_single else results)
 
 
-class Results(Generic[T]):
+class Results[T]:
     """The iterator of `imap` or `imap_unordered`. It can continue after a call's exception."""
 
     def __init__(

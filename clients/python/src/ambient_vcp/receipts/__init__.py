@@ -7,7 +7,7 @@ import os
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 from ..base.errors import warn
 from ..base.tables import Row
@@ -18,7 +18,7 @@ from .checks.evidence import LOG, Witnesses, read_keys
 from .checks.methods import NEXT_SEGMENT
 
 # Verifier keys, one per line, or a file with them, or a list of either.
-Keys: TypeAlias = str | os.PathLike[str] | Iterable[str | os.PathLike[str]]
+type Keys = str | os.PathLike[str] | Iterable[str | os.PathLike[str]]
 
 ADVICE_ON_PROGRAM = (
     "; the server chose the program's id, so give the program as a .wasm file or by an id that you "

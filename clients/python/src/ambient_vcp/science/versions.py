@@ -9,12 +9,10 @@ from __future__ import annotations
 
 import importlib
 import re
-import sys
 
 from ..packages.resolver import LINKED
 
 PROJECTS = {"scipy": "scipy", "sklearn": "scikit-learn"}
-OLDEST_PYTHON = (3, 12)  # for which the interpreters' versions of both exist
 
 
 def difference(package: str, on_node: object = None) -> str | None:
@@ -34,8 +32,7 @@ def difference(package: str, on_node: object = None) -> str | None:
         here = f"no {project}"
     if here == f"{project} {expected}":
         return None
-    needs = ", which needs Python 3.12 or newer" if sys.version_info < OLDEST_PYTHON else ""
     return (
         f"nodes have {project} {expected}, but this Python has {here}; "
-        f"run `pip install {project}=={expected}`{needs}"
+        f"run `pip install {project}=={expected}`"
     )

@@ -228,7 +228,7 @@ class AsyncSets:
         except BaseException:
             try:
                 await asyncio.wait_for(self.cancel(id), waiting.CANCEL_SECONDS)
-            except (asyncio.TimeoutError, MeshError):
+            except (TimeoutError, MeshError):
                 logger.warning("could not cancel the incomplete set %s", id)
             raise
         return id

@@ -54,7 +54,7 @@ class Checking:
         """Begins or continues a check and waits for it. Then it warns, or repairs."""
         try:
             report = await asyncio.wait_for(self._follow(options), timeout)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             raise TimeoutError(
                 f"the check of {self._subject} has not ended after {timeout:g} s; it goes on, and "
                 "the same call waits for it again"

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from ..base.errors import ApiError, MeshError, RepairFailed, logger
 from ..net.releases import require_release
@@ -21,7 +21,6 @@ REPAIR_ROUNDS = 3
 READINGS = REPAIR_ROUNDS + 1  # of a set whose results change while they are read
 
 Json = dict[str, Any]
-T = TypeVar("T")
 
 
 async def require_repairs(api: Api) -> None:
@@ -100,7 +99,7 @@ class Reading:
             for report in await self._rounds.repair(doubt.repairs(), f"{self._subject}: {doubt}"):
                 self._follow_moved_runs(report)
 
-    async def collect(self, read: Callable[[Doubt], Awaitable[T]]) -> T:
+    async def collect[T](self, read: Callable[[Doubt], Awaitable[T]]) -> T:
         """Waits, and returns what `read` makes of the rows. It adds each row to its argument,
         because older coordinators do not count for a set."""
         for _ in range(READINGS):
@@ -119,7 +118,7 @@ class Reading:
 
     async def stream(
         self, filters: dict[str, str], replicates: EqualReplicates
-    ) -> AsyncGenerator[Sequence[TaskInfo], None]:
+    ) -> AsyncGenerator[Sequence[TaskInfo]]:
         """Yields the rows of a single set as they are now, or with `repair` once they are sound."""
         if self._repair:
             await self.wait()
@@ -161,7 +160,7 @@ class Reading:
         seconds = None if self._repair else task_group.LAST_CHECK_SECONDS
         try:
             return [await asyncio.wait_for(self._get(id), seconds) for id in self._ids]
-        except (asyncio.TimeoutError, MeshError, ValueError) as error:
+        except (TimeoutError, MeshError, ValueError) as error:
             if self._repair:
                 raise
             task_group.log_failed_check(self._subject, error)

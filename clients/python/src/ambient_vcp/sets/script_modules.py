@@ -12,7 +12,6 @@ from pathlib import Path, PurePosixPath
 from ..base.clocks import arguments_of, is_reading
 from ..base.errors import warn, warn_of_difference
 from ..base.mentions import mentions_in
-from ..base.syntax import parse
 from ..tasks.submission import Input, read_input
 
 MAX_SKIPPED_LINES = 100
@@ -58,7 +57,7 @@ def _parsed(source: bytes, name: PurePosixPath) -> ast.Module:
     with suppress(IndexError, ValueError):
         for _ in range(MAX_SKIPPED_LINES):
             try:
-                return parse(b"\n".join(lines))
+                return ast.parse(b"\n".join(lines))
             except SyntaxError as error:
                 line = lines[at := (error.lineno or 1) - 1]
                 indentation = line.removesuffix(line.lstrip())

@@ -8,7 +8,7 @@ import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from itertools import count, cycle, repeat
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from ..base.errors import warn
 
@@ -19,10 +19,10 @@ SAME_NUMBERS = (
     "from an argument, and pass seed=0 to silence this warning"
 )
 
-T = TypeVar("T")
 
-
-def rows(args: Iterable[Any] | None, inputs: Iterable[T] | None) -> Iterator[tuple[Any, T | None]]:
+def rows[T](
+    args: Iterable[Any] | None, inputs: Iterable[T] | None
+) -> Iterator[tuple[Any, T | None]]:
     """Pairs the arguments of each task with its input."""
     if args is None and inputs is None:
         raise TypeError("needs args, inputs or both")
@@ -76,7 +76,7 @@ def side_by_side(columns: Mapping[str, Iterable[Any]]) -> Iterator[tuple[Any, ..
         yield tuple(row)
 
 
-def warn_of_replicates(tasks: Iterable[T], options: Mapping[str, Any]) -> Iterator[T]:
+def warn_of_replicates[T](tasks: Iterable[T], options: Mapping[str, Any]) -> Iterator[T]:
     """Yields the tasks, and warns if `reuse` gives several of them the same random numbers."""
     for index, task in enumerate(tasks):
         if index == 1 and options.get("reuse") and options.get("seed") is None:

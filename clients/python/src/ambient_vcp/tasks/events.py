@@ -16,7 +16,7 @@ POSITION = ""  # The kind of an event that only says how far a quiet stream has 
 
 async def events_of(
     answer: httpx.Response, wanted: re.Pattern[bytes] = re.compile(b"")
-) -> AsyncGenerator[list[Event], None]:
+) -> AsyncGenerator[list[Event]]:
     """Yields the stream's events that match `wanted`, in groups as they arrive. An empty group
     shows that the connection is alive."""
     rest = b""

@@ -24,7 +24,7 @@ async def ask_for_retries(api: Api, path: str) -> Retries | None:
     try:
         response = await asyncio.wait_for(api.request("GET", f"{path}/retry"), ADVICE_SECONDS)
         return list(response.json()["retries"])
-    except (asyncio.TimeoutError, MeshError, LookupError, ValueError):
+    except (TimeoutError, MeshError, LookupError, ValueError):
         return None
 
 

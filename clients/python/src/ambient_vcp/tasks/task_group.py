@@ -82,7 +82,7 @@ class TaskGroup:
         count = len(self._received)
         try:
             await asyncio.wait_for(self._ask(), LAST_CHECK_SECONDS if seconds is None else seconds)
-        except (asyncio.TimeoutError, MeshError, ValueError) as error:
+        except (TimeoutError, MeshError, ValueError) as error:
             # Coordinators before 0.4.0 suspect nothing, and may refuse the question.
             if not (isinstance(error, ApiError) and error.status in (400, 422)):
                 log_failed_check(self._name, error)

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from itertools import chain, islice
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 import httpx
 
@@ -36,8 +36,6 @@ LONGEST_PAUSE_SECONDS = 0.1
 # Most events do not report a final status. Filtering them out is faster than parsing them.
 ENDS = re.compile("|".join(f'"{status}"' for status in TaskInfo.ENDED).encode())
 
-T = TypeVar("T")
-
 
 class Check(Protocol):
     """A test of an ended task. Its exception takes the place of the task's outcome."""
@@ -47,7 +45,7 @@ class Check(Protocol):
     def close(self) -> None: ...
 
 
-class AsyncTask(asyncio.Future[T]):
+class AsyncTask[T](asyncio.Future[T]):
     """A submitted task. `await` it to get its answer, or TaskFailed.
 
     Cancelling this future also cancels the task, as `asyncio.wait_for` does after its timeout.
@@ -228,7 +226,7 @@ class Waiting:
             if self._making == 0:
                 self._early.clear()
 
-    def add(
+    def add[T](
         self, id: str, read: Callable[[TaskInfo], T], made_on: int | None = None
     ) -> AsyncTask[T]:
         """Starts waiting for a task. `read` turns its final state into an answer. `made_on` is
@@ -241,7 +239,7 @@ class Waiting:
         self._start()
         return task
 
-    async def find(self, id: str, read: Callable[[TaskInfo], T]) -> AsyncTask[T]:
+    async def find[T](self, id: str, read: Callable[[TaskInfo], T]) -> AsyncTask[T]:
         """Starts waiting for an existing task, given its id or a prefix of that."""
         if 8 <= len(id) < 36:
             id = (await self.api.request("GET", f"/tasks/{id}")).json()["task_id"]
@@ -327,7 +325,7 @@ class Waiting:
             return False
         return True
 
-    async def not_started(self, tasks: list[AsyncTask[T]]) -> list[AsyncTask[T]]:
+    async def not_started[T](self, tasks: list[AsyncTask[T]]) -> list[AsyncTask[T]]:
         """Returns the tasks that are still waiting for a node, except those with saved work."""
         pending: set[str] = set()
         ids = [task.id for task in tasks if not task.done()]

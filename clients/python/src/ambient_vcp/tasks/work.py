@@ -18,7 +18,7 @@ from collections.abc import (
 )
 from copy import deepcopy
 from functools import partial
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ..base.errors import ApiError, MeshError, warn
 from ..net.transport import BUSY, LATER, SOON, Api, once
@@ -42,18 +42,16 @@ INLINE_FILE_BYTES = 4096  # per file; a submission may contain thousands
 INLINE_FILES_BYTES = 8 << 20  # of all files of a submission, whose size the server limits
 FILE_BLOB = re.compile(r"/files/\d+/blob_id")  # a JSON pointer
 
-T = TypeVar("T")
-
 Submitted = tuple[dict[str, Any], Input | Content]  # like Prepared; the input may have been read
 Ready = tuple[dict[str, Any], Request]  # the body to send, and the client's record of it
 # Gets an ended task and its submission, and may return a submission to run in its place.
 Repair = Callable[[TaskInfo, Json], Json | None]
 
 
-class Stream(AsyncIterator[T], Generic[T]):
+class Stream[T](AsyncIterator[T]):
     """An iterator over items as they arrive. `groups` yields those that arrived together."""
 
-    def __init__(self, groups: AsyncGenerator[Sequence[T], None]) -> None:
+    def __init__(self, groups: AsyncGenerator[Sequence[T]]) -> None:
         self.groups = groups
         self._items: Iterator[T] = iter(())
 
@@ -106,7 +104,7 @@ class Work:
 
         return {**options, "files": await for_each(list(listed(options["files"])), ready)}
 
-    async def submit(
+    async def submit[T](
         self,
         batch: Sequence[Submitted],
         read: Callable[[TaskInfo], T],
@@ -176,7 +174,7 @@ class Work:
         knows_module = not isinstance(body["module_id"], IdFromServer)
         return Request(body, input.described() if input and input.size else None, knows_module)
 
-    async def _create(
+    async def _create[T](
         self,
         ready: list[Ready],
         read: Callable[[TaskInfo], T],
@@ -251,7 +249,9 @@ class Work:
             await asyncio.sleep(pause)  # The idempotency key prevents duplicate tasks.
         return outcomes
 
-    async def _finish(self, making: Coroutine[Any, Any, list[AsyncTask[T]]]) -> list[AsyncTask[T]]:
+    async def _finish[T](
+        self, making: Coroutine[Any, Any, list[AsyncTask[T]]]
+    ) -> list[AsyncTask[T]]:
         """Creates tasks. If this is interrupted, cancels them as soon as they exist."""
         made = asyncio.ensure_future(making)
         try:
@@ -262,7 +262,7 @@ class Work:
             await self.waiting.cancelled()
             raise
 
-    async def answer(self, task: AsyncTask[T]) -> T:
+    async def answer[T](self, task: AsyncTask[T]) -> T:
         """Waits for a task. If this is interrupted, cancels the task and waits until the
         coordinator has confirmed it."""
         try:
@@ -290,7 +290,7 @@ def _raise_if_refused(outcomes: list[dict[str, Any]], first: int) -> None:
             raise error
 
 
-def _cancel_created(made: asyncio.Future[list[AsyncTask[T]]]) -> None:
+def _cancel_created[T](made: asyncio.Future[list[AsyncTask[T]]]) -> None:
     if not made.cancelled() and made.exception() is None:
         for task in made.result():
             task.cancel()

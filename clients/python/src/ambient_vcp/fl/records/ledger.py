@@ -8,7 +8,7 @@ import os
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import astuple, dataclass, replace
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 from ...base.errors import MeshError, logger, warn
@@ -215,7 +215,7 @@ class Payer:
                     client,
                 )
             elif not names:
-                now = datetime.now(timezone.utc).isoformat(timespec="seconds")
+                now = datetime.now(UTC).isoformat(timespec="seconds")
                 journal.add(purpose=purpose.encode(), joined=now.encode())
             if client not in names:
                 names.append(client)

@@ -8,7 +8,7 @@ import dataclasses
 import threading
 import time
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 from ...base.errors import ResultsDiffer, warn_of_difference
 from ...many.items import shown
@@ -22,8 +22,6 @@ from .workspace import copy_files
 BASE_SECONDS, TIMES_THE_NODE = 30, 10
 # Two draws from a few values are often equal, so a function that uses a generator gets more runs.
 MAX_RUNS, REPEATING_SECONDS = 20, 5
-
-T = TypeVar("T")
 
 
 class LocalTraceback(Exception):
@@ -174,7 +172,7 @@ class Comparison:
         return "".join(it if it.isprintable() else "?" for it in text)  # Nodes are not trusted.
 
 
-def in_background(work: Callable[[], T]) -> concurrent.futures.Future[T]:
+def in_background[T](work: Callable[[], T]) -> concurrent.futures.Future[T]:
     """Runs blocking work in a thread of its own, for which the program's exit does not wait."""
     future: concurrent.futures.Future[T] = concurrent.futures.Future()
     future.set_running_or_notify_cancel()

@@ -128,8 +128,7 @@ def _recursion_limit_is_raised() -> bool:
 
 
 def _digit_limit_is_changed() -> bool:
-    has_limit = hasattr(sys, "get_int_max_str_digits")  # since Python 3.10.7
-    return has_limit and sys.get_int_max_str_digits() != NODES_DIGIT_LIMIT
+    return sys.get_int_max_str_digits() != NODES_DIGIT_LIMIT
 
 
 def _decimal_is_adjusted() -> bool:

@@ -14,7 +14,6 @@ import tokenize
 from dataclasses import dataclass, field
 
 from ...base.mentions import Mention, mentions_in
-from ...base.syntax import parse
 from ..origins import THIS_PACKAGE, Origin, Origins, top_level
 
 MAX_MODULES = 200  # An editable installation can be a large package.
@@ -89,7 +88,7 @@ class _Scan:
         module = self._modules[name] = _Module(name, file)
         try:
             with tokenize.open(file) as source:
-                tree = parse(source.read())
+                tree = ast.parse(source.read())
         except (OSError, SyntaxError, ValueError):  # It is compiled, or has been edited.
             return
         self._run(module, tree)

@@ -80,7 +80,6 @@ def _noting_place(real: Any) -> Any:
 
 
 def _place(code: Any, instruction: int, depth: int) -> str:
-    """Describes where an instruction's expression ends. Python 3.10 does not know that."""
-    positions = code.co_positions() if hasattr(code, "co_positions") else ()
-    _, line, _, column = next(islice(positions, instruction // 2, None), (0, 0, 0, 0))
+    """Describes where an instruction's expression ends."""
+    _, line, _, column = next(islice(code.co_positions(), instruction // 2, None), (0, 0, 0, 0))
     return f"{line or 0} {column or 0} {depth} {code.co_filename.rpartition('/')[2]}"

@@ -37,7 +37,8 @@ def check_consistent(receipt: Json) -> None:
             files = receipt.get("output_files", {}).get("sha256")
             result = ("ok", receipt["output"]["sha256"], receipt["exit_code"], files)
         require(
-            result[0] == "ok" and all(all(map(same, _result_of(a), result)) for a in answers),
+            result[0] == "ok"
+            and all(all(map(same, _result_of(a), result, strict=True)) for a in answers),
             "an accepted answer differs from the result in the receipt",
         )
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection
-from typing import Any, TypeVar
+from typing import Any
 
 from ...base.errors import ApiError
 from ...net.transport import Api
@@ -16,9 +16,6 @@ LARGE_BYTES = 1 << 20  # Larger content is uploaded only if the coordinator lack
 REMEMBERED = 100_000  # blob ids; a forgotten blob is merely uploaded again
 KEPT_BYTES = 32 << 20
 NO_ROOM = (413, 507)
-
-A = TypeVar("A")
-T = TypeVar("T")
 
 
 class Uploader:
@@ -95,7 +92,7 @@ class Uploader:
         return True
 
 
-async def for_each(items: Collection[A], upload: Callable[[A], Awaitable[T]]) -> list[T]:
+async def for_each[A, T](items: Collection[A], upload: Callable[[A], Awaitable[T]]) -> list[T]:
     """Runs up to UPLOADS calls at a time, and returns their results in order. The first error
     cancels the others."""
     results: dict[int, T] = {}
