@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares many calls of a tiny Python function on a mesh, on Dask and on Ray.
 
+    python3.14 -m venv ~/peers && . ~/peers/bin/activate   # Ray has no build for Python 3.15
     pip install ./clients/python --requirement bench/peers/calls.txt
     bench/peers/calls.py [--calls 1000]
     bench/peers/calls.py --only mesh pool      # needs neither Dask nor Ray

@@ -24,6 +24,8 @@ sys.path.insert(0, str(HERE.parent))
 from harness.tools import interpreters  # noqa: E402
 from harness.tools.packages import CACHE, installed  # noqa: E402
 
+# These run in the sandbox. The latest hypothesis has native code, and the lists of known failures
+# were recorded with this pytest, so raise it together with the interpreters.
 TOOLS = ["pytest==8.4.2", "hypothesis==6.142.2"]
 # These test tools for compilers and type checkers, ctypes, and wrappers for vector instructions.
 LEFT_OUT = ("f2py/*", "typing/*", "tests/test_ctypeslib.py", "*/test_cython_abi.py",

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Functions on a node get the same results from pandas as on a desktop.
 
-This belongs to the step `science` of `scripts/test --long`, because the build takes long.
+This belongs to the step `science` of `scripts/test`, because the build takes long.
 """
 
 import hashlib
@@ -156,7 +156,7 @@ def test_time_zones_of_pytz_work(mesh, pd):
         universal = [days.tz_convert(zone).to_series() for zone in (pytz.UTC, "UTC")]
         return [str(days.tz_localize(None)), str(days.dtype), str(pd.concat(universal).dtype)]
 
-    assert mesh.function(convert, packages=["pytz==2025.2"])() == convert()
+    assert mesh.function(convert, packages=["pytz==2026.6"])() == convert()
 
 
 def test_a_package_can_depend_on_pandas(mesh, tmp_path, monkeypatch):

@@ -15,8 +15,9 @@ from harness.tools.packages import CACHE, installed
 from harness.tools.wheels import make_wheel, use_only_wheels_in
 from manual.reader import Reader
 
-WHEELS = ["sympy==1.14.0", "mpmath==1.3.0", "networkx==3.6.1", "pytz==2025.2", "dill==0.4.1",
-          "markupsafe==3.0.3"]
+# sympy accepts no later mpmath, and later releases of networkx do not run on Python 3.11.
+WHEELS = ["sympy==1.14.0", "mpmath==1.3.0", "networkx==3.6.1", "pytz==2026.6", "dill==0.4.1",
+          "markupsafe==3.0.4"]
 UV = "uv==0.14.1"
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from harness.tools.packages import CACHE, installed
 
-PACKAGES = ["numpy==2.4.6", "pandas==3.1.2", "python-dateutil==4.0.0", "pytz==2025.2",
+PACKAGES = ["numpy==2.6.0", "pandas==3.1.2", "python-dateutil==4.0.0", "pytz==2026.6",
             "ipython==9.19.1"]
 
 

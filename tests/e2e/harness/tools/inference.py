@@ -4,18 +4,17 @@
 import json
 import os
 import subprocess
-import sys
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
+from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, python314, succeed
 
 ROOT = Path(__file__).resolve().parents[4]
 SECONDS = 3600
 REFERENCES = [
     *FOR_THE_PACKAGE,
-    "httpx2==2.18.5",  # 2.19.0 fails with the very long timeouts that some mirrors of models need
+    "httpx2==2.19.1",
     "huggingface_hub==2.10.0",
     "jsonschema==4.26.0",  # for the harness, in benchmarks
     "onnx==1.24.0",
@@ -31,7 +30,7 @@ REFERENCES = [
     "torchvision==0.29.2",
     "transformers==5.27.1",
 ]
-# Optimum needs older versions of these than the references are.
+# The exporter optimum-onnx accepts no later optimum or transformers.
 EXPORTERS = [
     "optimum==2.1.0",
     "optimum-onnx[onnxruntime]==0.1.0",
@@ -51,7 +50,7 @@ def reference_tools() -> Path:
     """Returns the folder with `hf` and with a Python that has the reference libraries."""
     place = CACHE / "model-references"
     install = [place / "venv/bin/pip", "install", "--quiet", "--no-compile", *REFERENCES]
-    installed(place, REFERENCES, [sys.executable, "-m", "venv", "venv"], install)
+    installed(place, REFERENCES, [python314(), "-m", "venv", "venv"], install)
     return Path(place / "venv/bin")
 
 
@@ -63,7 +62,7 @@ def export(name: str, snapshot: Path, task: str) -> Path:
     installed(
         place,
         [*EXPORTERS, *REFERENCES],
-        [sys.executable, "-m", "venv", "--without-pip", "venv"],
+        [python314(), "-m", "venv", "--without-pip", "venv"],
         # PyTorch takes gigabytes, so this environment borrows what it does not have.
         ["sh", "-c", 'echo "$1" >"$2"', "sh", references, packages / "references.pth"],
         [place / "venv/bin/python", "-m", "pip", "install", "--quiet", "--no-compile", *EXPORTERS],

@@ -16,6 +16,7 @@ from harness.tools.packages import (
     from_conda_forge,
     installed,
     locked,
+    python314,
     succeed,
 )
 
@@ -24,6 +25,9 @@ PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
 NOT_THE_PINNED_BYTES = 3  # The exit status of a successful build with tools other than Debian 12's.
 DEBIAN_PYTHON = "/usr/bin/python3"  # On Debian 12, it has the version of the plain interpreter.
 BUILD_SECONDS = 6 * 3600
+# These versions are the interpreters' own.
+NUMPY = "numpy==2.4.6"
+SCIENCE = [NUMPY, "scipy==1.18.1", "scikit-learn==1.10.0", "pandas==3.1.2", "joblib==1.6.0"]
 PLAIN_INPUTS = ["*", "library/**/*", "../src/*/guest.py", "../src/*/calls/*.py"]
 NUMPY_INPUTS = [*PLAIN_INPUTS, "with_numpy/**/*", "../../c/*"]
 PYTHON313_INPUTS = [*PLAIN_INPUTS, "python313/**/*", "with_numpy/memory.c"]
@@ -79,16 +83,20 @@ def package_sources(name, version="3.11"):
 
 def native_numpy():
     """Returns a Python for this machine with the same version of numpy."""
-    wanted = [package for package in FOR_THE_PACKAGE if package.startswith("numpy==")]
-    return _environment("native-numpy", DEBIAN_PYTHON, wanted)
+    return _environment("native-numpy", DEBIAN_PYTHON, [NUMPY])
 
 
 def native_science():
     """Returns a Python 3.13 for this machine with the packages of sklearn_interpreter."""
     python = from_conda_forge("python3.13", "python=3.13.5") / "python"
-    wanted = [*FOR_THE_PACKAGE, "scipy==1.18.1", "scikit-learn==1.10.0", "pandas==3.1.2",
-              "joblib==1.6.0", "pytest==9.2.0", "jsonschema==4.26.0"]
-    return _environment("native-science", python, wanted)
+    return _environment("native-science", python, SCIENCE)
+
+
+def science_client():
+    """Returns a Python with the same packages, in which our own package and the tests run too."""
+    others = [package for package in FOR_THE_PACKAGE if not package.startswith("numpy==")]
+    wanted = [*SCIENCE, *others, "pytest==9.2.0", "jsonschema==4.26.0"]
+    return _environment("science-client", python314(), wanted)
 
 
 def javascript_interpreter():

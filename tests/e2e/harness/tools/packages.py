@@ -14,9 +14,9 @@ import pytest
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ambient-vcp"
 
 # The requirements for building and running the Python package, with its federated learning extra.
-# numpy has the version of the sandbox, and Flower accepts no later cryptography.
+# Flower accepts no later cryptography.
 FOR_THE_PACKAGE = ["pip==26.3.1", "hatchling==1.33.0", "httpx==0.29.0", "cryptography==50.0.2",
-                   "tqdm==4.70.2", "numpy==2.4.6", "safetensors==0.8.0"]
+                   "tqdm==4.70.2", "numpy==2.6.0", "safetensors==0.8.0"]
 
 
 def run(*command, cwd=None, timeout=1000, env=None):
@@ -68,3 +68,8 @@ def from_conda_forge(name, *packages):
     create = ["micromamba", "create", "--quiet", "--yes", "--prefix", place / "environment",
               "--override-channels", "--channel", "conda-forge", *packages]
     return installed(place, packages, create) / "environment/bin"
+
+
+def python314():
+    """Returns a Python for onnxruntime and the interpreters' numpy, which do not run on 3.15."""
+    return from_conda_forge("python3.14", "python=3.14") / "python"
