@@ -74,6 +74,5 @@ if(BUILD_TESTING)
   add_subdirectory(bench/load)
 endif()
 
-include(Pgo)     # scripts/build-pgo
 include(Library) # find_package(AmbientVCP)
 include(Package) # cpack -G DEB

@@ -1,6 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # find_package(AmbientVCP): the targets vcp::client, vcp::zk and vcp::log of an installed Ambient VCP.
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  set(AmbientVCP_FOUND FALSE)
+  set(AmbientVCP_NOT_FOUND_MESSAGE "AmbientVCP needs GCC 16 or newer; the variable CXX chooses a compiler")
+  return()
+endif()
+
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_dependency(Boost 1.81 CONFIG)

@@ -32,21 +32,22 @@ function(_vcp_report_missing)
   endif()
 endfunction()
 
-include(CheckCXXSymbolExists)
-if(NOT VCP_HAS_EXPECTED) # Only a success is remembered.
-  unset(VCP_HAS_EXPECTED CACHE)
-  check_cxx_symbol_exists(__cpp_lib_expected expected VCP_HAS_EXPECTED)
+# The C++ library decides, because clang uses that of a GCC.
+set(_oldest_gcc 16)
+if(CMAKE_CROSSCOMPILING) # conda-forge has no later cross compiler.
+  set(_oldest_gcc 15)
 endif()
-# GCC 12 must still work for projects that fetch the libraries, and as Debian's cross compiler.
-set(_oldest_gcc 12)
-if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CROSSCOMPILING)
-  set(_oldest_gcc 16)
+if(NOT VCP_HAS_COMPILER) # Only a success is remembered.
+  unset(VCP_HAS_COMPILER CACHE)
+  include(CheckCXXSourceCompiles)
+  check_cxx_source_compiles("#include <expected>
+                             #if defined(__GLIBCXX__) && _GLIBCXX_RELEASE < ${_oldest_gcc}
+                             #error
+                             #endif
+                             int main() { return *std::expected<int, int>(0); }" VCP_HAS_COMPILER)
 endif()
-set(_has_compiler "${VCP_HAS_EXPECTED}")
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS _oldest_gcc)
-  set(_has_compiler FALSE)
-endif()
-_vcp_need(_has_compiler "GCC ${_oldest_gcc}, or a clang for C++23 (the variable CXX chooses one)")
+_vcp_need(VCP_HAS_COMPILER "GCC ${_oldest_gcc}, or a clang with its C++ library (the variable CXX chooses a \
+compiler, and scripts/install-toolchains installs GCC)")
 
 set(Boost_USE_STATIC_LIBS OFF)
 find_package(Threads REQUIRED)

@@ -37,6 +37,8 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Wold-s
                     -Wcast-qual -Wunused -Woverloaded-virtual -Wimplicit-fallthrough)
 # Clang checks the use of locks; see vcp/base/system/mutex.hpp.
 add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,Clang>:-Wthread-safety>)
+# VCP_TRY uses __COUNTER__, which every compiler has.
+add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,Clang>:-Wno-c2y-extensions>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 takes the frames of Asio's coroutines for mismatched, and the storage of a std::expected
   # for uninitialised.

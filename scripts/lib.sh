@@ -5,6 +5,8 @@
 unset CDPATH # With it, cd prints the folder.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/ambient-vcp
+toolchains=${XDG_DATA_HOME:-$HOME/.local/share}/ambient-vcp/toolchains # install-toolchains fills it.
+PATH=$toolchains/bin:$PATH
 jobs=$(nproc)
 python=$root/scripts/python
 # Builds whose bytes are pinned take the same Python on every machine.

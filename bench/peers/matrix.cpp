@@ -34,6 +34,7 @@ double seconds_per_call(std::uint64_t gas, auto call) {
 template <class T>
 void openblas(const Arguments& given, T* memory, auto gemm, auto gemv) {
   const int m = given.m, n = given.n, k = given.k;
+  // NOLINTNEXTLINE(bugprone-sizeof-expression): an address counts bytes
   const auto data = [memory](const Operand& each) { return memory + each.address / sizeof(T); };
   const bool by_rows = given.b.column_stride == 1;
   if (m == 1) {

@@ -5,6 +5,7 @@
 # To be sourced after debian.sh.
 
 declare -A triplets=([amd64]=x86_64-linux-gnu [arm64]=aarch64-linux-gnu)
+declare -A tool_prefixes=([amd64]='' [arm64]=aarch64-linux-gnu-)
 
 # vcp and vcp-node need only the first of each pair of lists.
 packaged=(libc6-dev libcurl4-openssl-dev libsodium-dev libssl-dev zlib1g-dev)
@@ -16,14 +17,15 @@ from_source_for_vcpd=(postgresql-15 prometheus-cpp)
 hardening=(-O2 -fPIE -fstack-protector-strong -D_FORTIFY_SOURCE=2)
 
 # The functions build_PACKAGE run in the unpacked sources, and leave their archives in the folder
-# above. They compile for $triplet, whose packaged libraries are in $packages.
+# above. They compile with the tools whose names begin with $tools, and the packaged libraries are in
+# $packages.
 
 # archive NAME FILE...: compiles C++ files as one, against the system's copy of their headers.
 archive() {
   printf '#include "%s"\n' "${@:2}" |
-    "$triplet-g++" -std=c++17 "${hardening[@]}" -DNDEBUG -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
+    "${tools}g++" -std=c++17 "${hardening[@]}" -DNDEBUG -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
       -x c++ -c - -o "$1.o"
-  "$triplet-ar" rcs "../lib$1.a" "$1.o"
+  "${tools}ar" rcs "../lib$1.a" "$1.o"
 }
 
 build_fmtlib() {
@@ -40,7 +42,7 @@ build_prometheus-cpp() {
 
 build_curl() {
   local archives=$packages/usr/lib/$triplet
-  cmake -S . -B build -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER="$triplet-gcc" \
+  cmake -S . -B build -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER="${tools}gcc" \
     -DCMAKE_C_FLAGS="${hardening[*]} -isystem $packages/usr/include/$triplet" \
     -DOPENSSL_INCLUDE_DIR=/usr/include -DOPENSSL_SSL_LIBRARY="$archives/libssl.a" \
     -DOPENSSL_CRYPTO_LIBRARY="$archives/libcrypto.a" -DCURL_USE_OPENSSL=ON -DHTTP_ONLY=ON \
@@ -88,8 +90,8 @@ notice() {
 # gather_libraries ARCHITECTURE FOLDER: fills the folder with links to the archives, links to the
 # headers that depend on the architecture, and the libraries' copyright notices.
 gather_libraries() {
-  local architecture=$1 folder=$2 triplet=${triplets[$1]} packages package version
-  local description directory
+  local architecture=$1 folder=$2 triplet=${triplets[$1]} tools=${tool_prefixes[$1]}
+  local packages package version description directory
   local binaries=("${packaged[@]}") sources=("${from_source[@]}")
   if [ "$architecture" = amd64 ]; then
     binaries+=("${packaged_for_vcpd[@]}")
@@ -108,16 +110,21 @@ gather_libraries() {
     download_source "$package"
     directory=$work/$package-$architecture-$({
       cat "$description" && declare -f archive "build_$package" && echo "${hardening[*]}"
+      "${tools}g++" --version
     } | key)
     [ -e "$directory/installed" ] || say "Building $package for $architecture"
     once "$directory" logged build_from_source "$package" "$directory"
     ln -sf "$directory"/*.a "$folder"
     cat "$directory/notice" >>"$folder/notices"
   done
-  directory=$work/toml-$architecture-$({ dpkg-query --show libtomlplusplus-dev && declare -f archive; } | key)
+  directory=$work/toml-$architecture-$({
+    dpkg-query --show libtomlplusplus-dev && declare -f archive && "${tools}g++" --version
+  } | key)
   once "$directory" logged build_from_toml_headers "$directory"
   ln -sf "$directory"/*.a "$folder"
-  for package in libcli11-dev libboost1.81-dev libstdc++-12-dev libtomlplusplus-dev nlohmann-json3-dev; do
+  for package in libcli11-dev libboost1.81-dev libtomlplusplus-dev nlohmann-json3-dev; do
     notice "$(dpkg-query --show "$package")" "/usr/share/doc/$package/copyright"
   done >>"$folder/notices"
+  # Later releases of GCC have the licence of Debian's.
+  notice "GCC's libstdc++ and libgcc" /usr/share/doc/libstdc++6/copyright >>"$folder/notices"
 }

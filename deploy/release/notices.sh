@@ -33,7 +33,8 @@ crate_notices() (
 print_notices() {
   local interpreters=(python python-numpy)
   echo 'The files of Ambient VCP contain the software below. The sources of the C and C++ libraries in'
-  echo 'the programs are in Debian 12. To link the programs with other versions, run scripts/release.'
+  echo 'the programs are in Debian 12, and those of GCC at https://gcc.gnu.org. To link the programs with'
+  echo 'other versions, run scripts/release.'
   notice 'Ambient VCP' "$root/deploy/debian/copyright"
   crate_notices "$root/cmake/wasmtime" {x86_64,aarch64}-unknown-linux-gnu | notice Wasmtime -
   cat "$root/build/portable-amd64/libraries/notices"

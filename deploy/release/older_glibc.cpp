@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Debian's libstdc++ and libgcc each call one function that glibc 2.34 lacks. The linker's option
-// --wrap sends those calls here.
+// If they were built on Debian, libstdc++ and libgcc each call one function that glibc 2.34 lacks.
+// The linker's option --wrap sends those calls here.
 #include <dlfcn.h>
 #include <link.h>
 #include <unistd.h>

@@ -152,7 +152,7 @@ Result<std::vector<std::string>> Session::list(std::string target, std::size_t l
 Result<Session::Listing> Session::list_with_cursor(std::string target, std::size_t limit) {
   std::vector<std::string> items;
   std::string cursor;
-  target += target.find('?') == std::string::npos ? '?' : '&';
+  target += target.contains('?') ? '&' : '?';
   do {
     std::size_t page_size = std::min(limit - items.size(), kLargestPage);
     const std::string position = cursor.empty() ? "" : "&cursor=" + percent_encode(cursor);

@@ -48,7 +48,7 @@ std::string_view read_authority(std::string_view authority, Url& url) {
 }  // namespace
 
 std::string Url::authority() const {
-  std::string text = host.find(':') == std::string::npos ? host : "[" + host + "]";
+  std::string text = host.contains(':') ? "[" + host + "]" : host;
   if (port != (tls ? 443 : 80)) text += ":" + std::to_string(port);
   return text;
 }

@@ -20,6 +20,7 @@ class BoxedOptional {
   BoxedOptional(const BoxedOptional& other)
       : value_(other ? std::make_unique<const T>(*other) : nullptr) {}
   BoxedOptional(BoxedOptional&&) noexcept = default;
+  // NOLINTNEXTLINE(bugprone-unhandled-self-assignment): the copy is made first
   BoxedOptional& operator=(const BoxedOptional& other) { return *this = BoxedOptional(other); }
   BoxedOptional& operator=(BoxedOptional&&) noexcept = default;
   ~BoxedOptional() = default;

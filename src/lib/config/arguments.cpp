@@ -17,7 +17,7 @@ bool takes_value(const CLI::Option& option) { return option.get_items_expected_m
 /// Returns whether the argument is a flag. "-1" and "-.5" are numbers: no flag is a digit.
 bool is_flag(std::string_view argument) {
   return argument.size() > 1 && argument[0] == '-' &&
-         std::string_view("0123456789.").find(argument[1]) == std::string_view::npos;
+         !std::string_view("0123456789.").contains(argument[1]);
 }
 
 std::vector<const CLI::App*> subcommands_of(const CLI::App& app) {

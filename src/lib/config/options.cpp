@@ -60,7 +60,7 @@ Result<> check_numbers(const CLI::Option& option, std::string_view subject) {
       return invalid(subject, "'" + value + "' is not a finite number");
     }
     if (kind != Kind::natural) continue;
-    if (value.find('-') != std::string::npos && std::strtoll(value.c_str(), nullptr, 0) < 0) {
+    if (value.contains('-') && std::strtoll(value.c_str(), nullptr, 0) < 0) {
       return invalid(subject, "'" + value + "' is not " + wanted(option));
     }
     errno = 0;

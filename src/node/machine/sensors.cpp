@@ -36,7 +36,7 @@ bool is_board_chip(const Found& found) {
 }
 
 bool is_processor(const Found& found) {
-  return found.chip.find("cpu") != std::string::npos ||
+  return found.chip.contains("cpu") ||
          std::ranges::find(kProcessorChips, found.chip) != kProcessorChips.end();
 }
 

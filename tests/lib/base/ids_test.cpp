@@ -40,14 +40,15 @@ TEST(Uuid, ReadsUpperCaseAsRfc9562Asks) {
 
 TEST(Uuid, RefusesOtherText) {
   for (const std::string_view text : {
-           "", "017f22e2-79b0-7cc3-98c4-dc0c0c07398",  // short
-           "017f22e2-79b0-7cc3-98c4-dc0c0c07398f0",    // long
-           "017f22e279b07cc398c4dc0c0c07398f",         // no hyphens
-           "{17f22e2-79b0-7cc3-98c4-dc0c0c07398}",     // braces
-           "017f22e-279b0-7cc3-98c4-dc0c0c07398f",     // a hyphen out of place
-           "017f22e2-79b0-7cc3-98c4-dc0c0c07398g",     // no digit
-           "017f22e2-79b0-7cc3-98c4-dc0c0c-7398f",     // a hyphen too many
-           "017f22e2079b0-7cc3-98c4-dc0c0c07398f",     // and one too few
+           "",
+           "017f22e2-79b0-7cc3-98c4-dc0c0c07398",    // short
+           "017f22e2-79b0-7cc3-98c4-dc0c0c07398f0",  // long
+           "017f22e279b07cc398c4dc0c0c07398f",       // no hyphens
+           "{17f22e2-79b0-7cc3-98c4-dc0c0c07398}",   // braces
+           "017f22e-279b0-7cc3-98c4-dc0c0c07398f",   // a hyphen out of place
+           "017f22e2-79b0-7cc3-98c4-dc0c0c07398g",   // no digit
+           "017f22e2-79b0-7cc3-98c4-dc0c0c-7398f",   // a hyphen too many
+           "017f22e2079b0-7cc3-98c4-dc0c0c07398f",   // and one too few
        }) {
     EXPECT_FALSE(TaskId::parse(text)) << text;
   }

@@ -42,7 +42,7 @@ class Reader {
         at_ = std::min(text_.find('\n', at_), text_.size() - 1);
       } else if (is_next("(;")) {
         skip_comment();
-      } else if (std::string_view(" \t\r\n").find(text_[at_]) == std::string_view::npos) {
+      } else if (!std::string_view(" \t\r\n").contains(text_[at_])) {
         return;
       }
     }

@@ -81,7 +81,7 @@ std::uint64_t number(const Expression& constant) {
   for (const char c : constant.items.at(1).text) {
     if (c != '_') digits.push_back(c);
   }
-  const bool is_hexadecimal = digits.find('x') != std::string::npos;
+  const bool is_hexadecimal = digits.contains('x');
   const std::uint64_t value = std::stoull(digits, nullptr, is_hexadecimal ? 16 : 10);
   return constant.head() == "i32.const" ? static_cast<std::uint32_t>(value) : value;
 }

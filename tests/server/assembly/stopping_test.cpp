@@ -23,7 +23,7 @@ class Stopping : public CoordinatorTest {
   template <class T>
   Async<bool> while_using_a_part(Async<T> operation) {
     const UsesAPart local{parts_->services.views, destroyed_};
-    co_await std::move(operation);
+    (void)co_await std::move(operation);
     co_return true;
   }
 

@@ -47,14 +47,13 @@ constexpr DigitValues kBase64Second = digit_values(kBase64Digits, 12);
 constexpr DigitValues kBase64Third = digit_values(kBase64Digits, 6);
 constexpr DigitValues kBase64Fourth = digit_values(kBase64Digits);
 
-/// Returns a string of `size` bytes, which `write(char*)` must fill completely. GCC 12.2 may pass a
-/// larger size to the resize_and_overwrite callback, so that argument is ignored.
+/// Returns a string of `size` bytes, which `write(char*)` must fill completely.
 template <class Write>
 std::string string_of(std::size_t size, Write write) {
   std::string bytes;
-  bytes.resize_and_overwrite(size, [size, &write](char* out, std::size_t) {
+  bytes.resize_and_overwrite(size, [&write](char* out, std::size_t length) {
     write(out);
-    return size;
+    return length;
   });
   return bytes;
 }

@@ -114,7 +114,7 @@ Async<bool> StreamExchange::finish(bool threw) {
     threw = !ok;
   }
   const bool whole = bodiless_ || remaining_ == 0;
-  co_return context_.keep_alive&& whole && !threw && !read_failed_ && !output_.failed();
+  co_return context_.keep_alive && whole && !threw && !read_failed_ && !output_.failed();
 }
 
 void StreamExchange::append_chunk(std::string_view bytes) {

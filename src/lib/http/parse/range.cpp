@@ -39,7 +39,7 @@ Result<std::optional<ByteRange>> parse_range(std::string_view header, std::uint6
   if (!iequals(header.substr(0, kUnit.size()), kUnit)) return std::nullopt;
   const std::string_view range = trim(header.substr(kUnit.size()));
   const std::size_t dash = range.find('-');
-  if (dash == std::string_view::npos || range.find(',') != std::string_view::npos) {
+  if (dash == std::string_view::npos || range.contains(',')) {
     return std::nullopt;
   }
   if (dash == 0) return parse_suffix(range.substr(1), size);
