@@ -26,7 +26,7 @@ jobs:
     env:
       CACHE: ${{ inputs.long && 'long' || 'ci' }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # A test looks up the commits of earlier releases.
       # vcpd rightly refuses code below a folder of another user, and these belong to the runner's.
@@ -36,8 +36,7 @@ jobs:
         if: runner.environment == 'github-hosted'
         run: find /unused -mindepth 2 -delete && df -h .
       - uses: ./.github/toolchains
-      # A run with an empty cache cannot finish every part; the next one continues.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         id: cache
         with:
           path: ~/.cache
@@ -45,14 +44,10 @@ jobs:
           restore-keys: |
             ${{ env.CACHE }}-
             ci-
-      - run: ${{ inputs.long && 'scripts/test --long --minutes 300' || '.ci/run' }}
+      - run: ${{ inputs.long && 'scripts/test --long' || '.ci/run' }}
         # GitHub ends a job after 360 minutes, and the cache must be saved before that.
-        timeout-minutes: ${{ inputs.long && 330 || 120 }}
-      - name: Show the age of each verdict
-        if: ${{ !cancelled() }}
-        shell: bash
-        run: sed 's/^/    /' <(scripts/test --verdicts) | tee -a "$GITHUB_STEP_SUMMARY"
-      - uses: actions/cache/save@v5
+        timeout-minutes: ${{ inputs.long && 345 || 120 }}
+      - uses: actions/cache/save@v6
         if: ${{ !cancelled() && steps.cache.outcome == 'success' }}
         with:
           path: ~/.cache

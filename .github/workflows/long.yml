@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Runs scripts/test --long every night, beginning with the parts whose verdicts are oldest.
+# Runs scripts/test --long every night.
 # actionlint accepts this workflow, but it has not run on GitHub.
 name: Long tests
 on:
@@ -8,7 +8,7 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
-concurrency: long # A run continues from the verdicts of the one before.
+concurrency: long
 jobs:
   long:
     uses: ./.github/workflows/ci.yml

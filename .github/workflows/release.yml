@@ -22,7 +22,7 @@ jobs:
         - /usr/share/dotnet:/unused/dotnet
         - /usr/share/swift:/unused/swift
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       # vcpd rightly refuses code below a folder of another user, and these belong to the runner's.
       - name: Take over the checkout and the home folder
         run: chown -R root "$GITHUB_WORKSPACE" ~ && chown root /__w "${GITHUB_WORKSPACE%/*}" /github
@@ -34,7 +34,7 @@ jobs:
         if: github.event_name == 'push'
         run: grep -F "version = \"${GITHUB_REF_NAME#v}\"" clients/python/pyproject.toml
       - run: scripts/install-dependencies --all
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         id: cache
         with:
           path: ~/.cache
@@ -43,7 +43,7 @@ jobs:
       # A job ends after six hours. The build stops sooner, so that a rerun can continue from the cache.
       - run: timeout 5h scripts/release --all-interpreters
       # The tests may fail or use up the job's time, so the cache is saved before them.
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: ${{ !cancelled() && steps.cache.outcome == 'success' }}
         with:
           path: ~/.cache
@@ -54,7 +54,7 @@ jobs:
           scripts/python -B -m pytest -ra tests/e2e/install/release_suite.py \
             --bin-dir build/portable-amd64/bin --junit-xml build/release.xml
           grep -q ' skipped="0"' build/release.xml
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: build/dist
@@ -68,7 +68,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - run: sha256sum --check --strict SHA256SUMS

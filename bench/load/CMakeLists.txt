@@ -7,11 +7,6 @@ add_test(NAME load.smoke
 set_tests_properties(load.smoke PROPERTIES TIMEOUT 600 LABELS "api;quick")
 add_dependencies(quick_tests vcp-load)
 
-add_test(NAME load.figures
-         COMMAND "${PROJECT_SOURCE_DIR}/scripts/python" -B "${CMAKE_CURRENT_SOURCE_DIR}/record.py"
-                 --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-set_tests_properties(load.figures PROPERTIES TIMEOUT 600 RUN_SERIAL ON)
-
 # Instruction counts are comparable only between equal compilers and builds; see instructions.py.
 string(REGEX MATCH "^[0-9]+" compiler_major "${CMAKE_CXX_COMPILER_VERSION}")
 cmake_path(GET CMAKE_BINARY_DIR FILENAME build_name)

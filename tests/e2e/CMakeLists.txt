@@ -15,7 +15,7 @@ set(slow bucket_content client_failover clients cmake compiled_circuits database
          witnesses_takeover compare compare_values function_lacks function_titles
          direct export_crate pool pool_comparison pool_differences pool_upgrade python_doubt s3_client
          fl_client flower secure_guards secure_jobs secure_takeover
-         webhook_delivery webhook_guard webhook_takeover)
+         toolchains webhook_delivery webhook_guard webhook_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared bucket_content damaged_copies
@@ -24,13 +24,9 @@ set(needs_postgresql authority_shared bucket_content damaged_copies
                      webhook_takeover witnesses_takeover)
 # These also run with AddressSanitizer and ThreadSanitizer.
 set(lifetimes abandoned_waits blobs modules stopping takeover waiting webhook_delivery webhooks)
-# These read the manual, or other files that no program contains. The others need not run again when
-# only such a file has changed.
-set(manual cmake contract inputs installed load_gate manual manual_runner manual_slow monitoring
-           other_systems quickstart reference scripts stop_times wheel)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd invited_services manual_operations)
-# These have their own step in scripts/test --long, and no ctest entry.
+# These have their own step in scripts/steps.sh, and no ctest entry.
 set(long numpy pandas python313 scipy sklearn function_data function_files joblib real_models
          real_packages surviving)
 
@@ -64,13 +60,9 @@ if(VCP_SANITIZED) # Sanitizers reserve terabytes, which no limit on memory allow
   list(REMOVE_ITEM subjects restricted)
 endif()
 
-if(NOT CMAKE_GENERATOR STREQUAL "Ninja") # It asks Ninja for the sources of the programs.
-  list(REMOVE_ITEM subjects inputs)
-endif()
-
 foreach(subject IN LISTS subjects)
   set(labels "")
-  foreach(label quick slow durability lifetimes manual)
+  foreach(label quick slow durability lifetimes)
     if(subject IN_LIST ${label})
       list(APPEND labels ${label})
     endif()

@@ -14,7 +14,7 @@ from harness.programs import NO_LOGIN, SHARING, Daemon, NodeAgent, Programs  # n
 from harness.postgresql.shared import Database  # noqa: E402
 from harness.tools.s3 import SERVERS  # noqa: E402
 
-pytest_plugins = ["harness.addresses", "harness.verdicts", "timing", "unread"]
+pytest_plugins = ["harness.addresses", "harness.verdicts", "timing"]
 
 os.environ.update(NO_LOGIN)  # for the Python package in this process and in its children
 

@@ -12,5 +12,4 @@ target_link_libraries(vcp_test_main PUBLIC GTest::gtest GTest::gmock)
 add_executable(forbidden_skip forbidden_skip.cpp)
 target_link_libraries(forbidden_skip PRIVATE vcp_test_main)
 add_test(NAME support.forbidden_skip COMMAND forbidden_skip)
-set_tests_properties(support.forbidden_skip PROPERTIES WILL_FAIL ON
-                                                       ENVIRONMENT_MODIFICATION VCP_FINDINGS=unset:)
+set_tests_properties(support.forbidden_skip PROPERTIES WILL_FAIL ON)

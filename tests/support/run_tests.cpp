@@ -2,7 +2,6 @@
 #include "run_tests.hpp"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <cstdlib>
 #include <ctime>
@@ -36,14 +35,6 @@ std::string skip_message(const testing::TestResult& result) {
   return {};
 }
 
-/// Reports a failure to scripts/test immediately, so that it counts even if the run is interrupted.
-void record_finding(const std::string& test) {
-  const char* directory = std::getenv("VCP_FINDINGS");
-  if (directory == nullptr) return;
-  std::ofstream(std::string(directory) + "/gtest." + std::to_string(::getpid()), std::ios::app)
-      << test << " failed\n";
-}
-
 std::string name_of(const testing::TestInfo& test) {
   return std::string(test.test_suite_name()) + "." + test.name();
 }
@@ -67,19 +58,15 @@ class Times final : public testing::EmptyTestEventListener {
   std::clock_t began_ = 0;
 };
 
-class SkipsAndFailures final : public testing::EmptyTestEventListener {
+class Skips final : public testing::EmptyTestEventListener {
   void OnTestEnd(const testing::TestInfo& test) override {
-    const std::string name = name_of(test);
-    if (test.result()->Skipped()) {
-      const std::string message = skip_message(*test.result());
-      if (is_allowed_skip(message)) {
-        std::cout << "Skipped: " << name << ": " << message << '\n';
-      } else {
-        ADD_FAILURE() << "skipped with '" << message
-                      << "', which is not in tests/allowed_skips.txt";
-      }
+    if (!test.result()->Skipped()) return;
+    const std::string message = skip_message(*test.result());
+    if (is_allowed_skip(message)) {
+      std::cout << "Skipped: " << name_of(test) << ": " << message << '\n';
+    } else {
+      ADD_FAILURE() << "skipped with '" << message << "', which is not in tests/allowed_skips.txt";
     }
-    if (test.result()->Failed()) record_finding(name);
   }
 };
 
@@ -88,7 +75,7 @@ class SkipsAndFailures final : public testing::EmptyTestEventListener {
 int run_tests(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
   testing::UnitTest& tests = *testing::UnitTest::GetInstance();
-  tests.listeners().Append(new SkipsAndFailures);  // GoogleTest owns its listeners.
+  tests.listeners().Append(new Skips);  // GoogleTest owns its listeners.
   if (const char* path = std::getenv("VCP_TIMES")) tests.listeners().Append(new Times(path));
   const int status = RUN_ALL_TESTS();
   if (tests.disabled_test_count() == 0) return status;

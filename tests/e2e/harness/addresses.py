@@ -31,11 +31,9 @@ def pytest_pyfunc_call(pyfuncitem):
     config = pyfuncitem.config
     options = ["--bin-dir", os.path.abspath(config.getoption("--bin-dir"))]
     options += ["--tls"] if config.getoption("--tls") else []
-    # This process records the failure, if there is one.
-    environment = {name: value for name, value in os.environ.items() if name != "VCP_FINDINGS"}
     # In the namespace every user is root, and pytest would choose the real root's directory.
     with tempfile.TemporaryDirectory() as directory:
         succeed(*UNSHARE, "sh", "-c", ADD_ADDRESS, marker.args[0], sys.executable, "-B", "-m",
                 "pytest", "-q", "--basetemp", directory, pyfuncitem.nodeid, *options,
-                cwd=config.rootpath, env=environment)
+                cwd=config.rootpath)
     return True

@@ -6,8 +6,6 @@ marker `clock` are retried, once. The summary names allowed skips and retries in
 scripts/test collects.
 """
 
-import os
-import tempfile
 from pathlib import Path
 
 import pytest
@@ -64,12 +62,6 @@ class Verdicts:
     def pytest_runtest_logreport(self, report):
         if report.outcome == "rerun":
             self.retried.append(report)
-        elif report.failed:
-            record_finding(f"{report.nodeid}\n{report.longreprtext}")
-
-    def pytest_collectreport(self, report):
-        if report.failed:
-            record_finding(f"{report.nodeid}\n{report.longreprtext}")
 
     def pytest_sessionfinish(self, session):
         if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self.skipped:
@@ -81,12 +73,3 @@ class Verdicts:
         for report in self.retried:
             terminalreporter.write_line(f"Retried: {report.nodeid}")
             terminalreporter.write_line(report.longreprtext)
-
-
-def record_finding(text):
-    """Writes a failure to the directory VCP_FINDINGS immediately, in case the run is killed."""
-    if directory := os.environ.get("VCP_FINDINGS"):
-        os.makedirs(directory, exist_ok=True)
-        descriptor, _ = tempfile.mkstemp(prefix="pytest-", suffix=".txt", dir=directory)
-        with open(descriptor, "w", encoding="utf-8", errors="backslashreplace") as file:
-            file.write(f"{text}\n")

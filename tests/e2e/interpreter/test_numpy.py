@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The interpreter with numpy computes what a desktop does, and starts like the plain one.
 
-This belongs to the step `science` of `scripts/test --long`, because the build takes long.
+This belongs to the step `science` of `scripts/test`, because the build takes long.
 """
 
 import gzip

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The plain interpreter of Python 3.13 behaves like a native one.
 
-This belongs to `scripts/test --long`, because the build takes long.
+This belongs to the step `scipy` of `scripts/test`, because the build takes long.
 """
 
 import subprocess

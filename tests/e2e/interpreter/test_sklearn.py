@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The interpreter with scikit-learn fits the models that a desktop does.
 
-This belongs to the step `scipy` of `scripts/test --long`, because the build takes long.
+This belongs to the step `scipy` of `scripts/test`, because the build takes long.
 """
 
 import hashlib

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Flower's quickstarts, run from the checkout in VCP_FLOWER with only their data sets replaced.
 
-This is part of the step `learning` of `scripts/test --long`.
+This is part of the step `learning` of `scripts/test`.
 """
 
 import os

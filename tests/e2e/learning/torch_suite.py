@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Federated learning with PyTorch. This is part of the step `learning` of `scripts/test --long`."""
+"""Federated learning with PyTorch. This is part of the step `learning` of `scripts/test`."""
 
 import re
 import sys

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What counts as passing: the rules of harness.verdicts for skips, retries and findings."""
+"""What counts as passing: the rules of harness.verdicts for skips and retries."""
 
 from pathlib import Path
 
@@ -17,30 +17,18 @@ def test_it():
 
 
 @pytest.fixture
-def findings(tmp_path):
-    return tmp_path / "findings"
-
-
-@pytest.fixture
-def run(pytester, monkeypatch, findings):
+def run(pytester, monkeypatch):
     """Runs a test file in another process that has the plugin."""
     monkeypatch.setenv("PYTHONPATH", str(Path(__file__).parents[1]))
 
     def run_file(source, *options):
         pytester.makepyfile(test_inner="import os, pytest\n" + source)
-        # The variable must be restored before any failure of the calling test is recorded.
-        with monkeypatch.context() as patch:
-            patch.setenv("VCP_FINDINGS", str(findings))
-            return pytester.runpytest_subprocess("-q", "-p", "harness.verdicts", *options)
+        return pytester.runpytest_subprocess("-q", "-p", "harness.verdicts", *options)
 
     return run_file
 
 
-def texts_in(findings):
-    return [file.read_text() for file in findings.glob("*")]
-
-
-def test_other_skips_and_xfails_are_failures(run, findings):
+def test_other_skips_and_xfails_are_failures(run):
     result = run("""
 def test_call(): pytest.skip("no time")
 def test_longer_message(): pytest.skip("no root here")
@@ -56,14 +44,14 @@ def test_marker(): pass
 def test_no_cases(case): pass
 """)
     result.assert_outcomes(failed=6, errors=2)
-    assert result.ret == 1 and len(texts_in(findings)) == 8
+    assert result.ret == 1
     result.stdout.fnmatch_lines(["this skip is not in tests/allowed_skips.txt: no time"])
 
 
-def test_a_skipped_file_is_a_failure(run, findings):
-    assert run("pytest.importorskip('not_a_module')").ret != 0
-    [text] = texts_in(findings)
-    assert text.startswith("test_inner.py\n") and "not_a_module" in text
+def test_a_skipped_file_is_a_failure(run):
+    result = run("pytest.importorskip('not_a_module')")
+    assert result.ret != 0
+    result.stdout.fnmatch_lines(["this skip is not in tests/allowed_skips.txt: *not_a_module*"])
 
 
 @pytest.mark.parametrize("source, name", [
@@ -71,9 +59,9 @@ def test_a_skipped_file_is_a_failure(run, findings):
     ("@pytest.mark.skipif(True, reason='no root')\ndef test_it(): pass", "test_inner.py::test_it"),
     ("pytest.skip('no root', allow_module_level=True)", "test_inner.py"),
 ], ids=["call", "marker", "file"])
-def test_an_allowed_skip_passes_and_is_named(run, findings, source, name):
+def test_an_allowed_skip_passes_and_is_named(run, source, name):
     result = run(source)
-    assert result.ret == 0 and not texts_in(findings)
+    assert result.ret == 0
     assert result.outlines.count(f"Skipped: {name}: no root") == 1
 
 
@@ -83,14 +71,12 @@ def test_an_allowed_skip_passes_and_is_named(run, findings, source, name):
     ("@pytest.mark.clock", 1, 1, True),
     ("@pytest.mark.clock", 2, 1, False),
 ])
-def test_only_a_clock_test_is_retried_and_only_once(run, findings, marker, failures, retries,
-                                                    passes):
+def test_only_a_clock_test_is_retried_and_only_once(run, marker, failures, retries, passes):
     result = run(FAILS_AT_FIRST.format(marker=marker, failures=failures))
     assert result.ret == (0 if passes else 1)
     assert result.outlines.count("Retried: test_inner.py::test_it") == retries
     if retries:
         result.stdout.fnmatch_lines(["Retried: *", "E *"])
-    assert len(texts_in(findings)) == (0 if passes else 1)
 
 
 def test_a_retry_leaves_no_shared_fixture_running(run, pytester):
@@ -109,25 +95,3 @@ def test_before(server): pass
 def test_other_ways_to_retry_are_refused(run, marker, options):
     result = run(FAILS_AT_FIRST.format(marker=marker, failures=1), *options)
     assert result.ret == pytest.ExitCode.USAGE_ERROR
-
-
-def test_a_failure_is_recorded_although_the_run_is_cut_off(run, findings):
-    run("def test_it(): assert False, 'the reason'\ndef test_cut_off(): os._exit(0)")
-    [text] = texts_in(findings)
-    assert text.startswith("test_inner.py::test_it\n") and "the reason" in text
-
-
-@pytest.mark.parametrize(("use", "named"), [
-    ("ROOT.joinpath('docs/../LICENSE').read_text()", "LICENSE"),
-    ("subprocess.run(['cat', ROOT / 'LICENSE'])", "LICENSE"),
-    ("import harness.wait", "tests/e2e/harness/wait.py"),
-    ("ROOT.joinpath('README.md').read_text()", None)])
-def test_a_run_fails_if_it_uses_a_file_that_its_part_does_not_read(
-    run, findings, tmp_path, monkeypatch, use, named
-):
-    (tmp_path / "unread").write_text("LICENSE\ntests/e2e/harness/wait.py\n")
-    monkeypatch.setenv("VCP_UNREAD", str(tmp_path / "unread"))
-    source = f"import subprocess\nfrom unread import ROOT\ndef test_it(): {use}"
-    result = run(source, "-p", "unread")
-    assert result.ret == bool(named)
-    assert (f"the tests read {named}," in "".join(texts_in(findings))) == bool(named)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The clients and their guide, with the real inference program and Hugging Face's real client.
 
-This belongs to the step `models` of `scripts/test --long`.
+This belongs to the step `models` of `scripts/test`.
 """
 
 import json

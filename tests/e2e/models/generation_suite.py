@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`infer generate` gives the prompts and the greedy tokens of transformers, alone or in a batch.
 
-This is part of the step `models` of `scripts/test --long`.
+This is part of the step `models` of `scripts/test`.
 """
 
 import json

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The inference program runs MiniLM, SmolLM2 and resnet18 from huggingface.co on a mesh.
 
-This is the step `models` of `scripts/test --long`. It builds the program and installs PyTorch.
+This is the step `models` of `scripts/test`. It builds the program and installs PyTorch.
 """
 
 import json

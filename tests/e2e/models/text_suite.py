@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`embed`, `rerank`, `classify` and `entities` agree with sentence-transformers and transformers.
 
-This belongs to the step `models` of `scripts/test --long`.
+This belongs to the step `models` of `scripts/test`.
 """
 
 import json

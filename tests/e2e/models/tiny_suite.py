@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Every job runs a tiny model, and gives the same bits in a batch and in a browser's tab.
 
-This is the step `inference` of `scripts/test --all`. It builds the program, but downloads no model.
+This is the step `inference` of `scripts/test`. It builds the program, but downloads no model.
 """
 
 import json

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each of ONNX's own operator tests passes, or is refused with a message that names the cause.
 
-This belongs to the step `models` of `scripts/test --long`. The cases run in a tab, which loads the
+This belongs to the step `models` of `scripts/test`. The cases run in a tab, which loads the
 program only once for all two thousand.
 """
 

@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash disable=SC2154
-# The commands of the parts in scripts/steps.sh. A part's key covers its arguments and the functions here
-# that it can reach.
-#
-# A command runs in the root of the checkout, and fails on a finding. Since it may be interrupted, it also
-# reports each finding immediately, either in a line that begins with "FAILED: " or in a file in the
-# directory $VCP_FINDINGS. Any part may run alone, so each builds what it needs.
+# The commands of the parts in scripts/steps.sh. A command runs in the root of the checkout, and fails on a
+# finding. The summary repeats lines that begin with "FAILED: ". Any part may run alone, so each builds what
+# it needs.
 
 # --- Runners of tests
 
@@ -30,23 +27,10 @@ run_ctest() {
   return $status
 }
 
-# run_share PRESET NUMBER COUNT OPTION...: runs every COUNT-th of the tests that the options select.
-run_share() {
-  run_ctest "$1" --tests-information "$2,,$3" "${@:4}"
-}
-
-# run_either PRESET EXCLUDED_LABELS manual|others NUMBER COUNT [OPTION...]: runs a share of the tests that
-# read the manual, or of those that do not.
-run_either() {
-  local labels=(--label-exclude "$2|manual")
-  [ "$3" = others ] || labels=(--label-exclude "$2" --label-regex manual)
-  run_share "$1" "$4" "$5" "${labels[@]}" "${@:6}"
-}
-
 # sanitized COMMAND...: reports go to files, because a black-box test throws away the output of a program
-# that it ends early.
+# that it ends early. Any such file fails the part.
 sanitized() {
-  local common="log_path=$VCP_FINDINGS/report:halt_on_error=1"
+  local common="log_path=$findings/report:halt_on_error=1"
   # Wasmtime's trap handler allocates, which is safe: machine code holds no lock when it traps.
   local tsan=second_deadlock_stack=1:report_signal_unsafe=0
   ASAN_OPTIONS=$common:detect_stack_use_after_return=1 \
@@ -118,17 +102,6 @@ environment_with() {
   install_once "$directory" install_environment "$directory" "$2" >&2 && printf '%s\n' "$directory"
 }
 
-# build_once PART OUTPUT COMMAND...: for builds that would start over. It runs the command, unless the
-# output in this checkout was made from that part's present inputs.
-build_once() {
-  local stamp=$results/$1.built key
-  key=$(key_of "$1" "$inputs")
-  [ "$(sha256sum "$2" 2>&1) $key" != "$(cat "$stamp" 2>/dev/null)" ] || return 0
-  rm -f "$stamp"
-  "${@:3}"
-  [ "$key" != "$(key_of "$1" <(list_everything))" ] || echo "$(sha256sum "$2") $key" >"$stamp"
-}
-
 # --- The default build
 
 check_sources() {
@@ -138,7 +111,7 @@ check_sources() {
 
 check_tidy() {
   build fuzz build.ninja
-  scripts/check-tidy "$root/build/fuzz" "$cache/tidy" "$@"
+  scripts/check-tidy "$root/build/fuzz" "$cache/tidy"
 }
 
 compile_the_rest() {
@@ -151,19 +124,17 @@ test_quickly() {
   run_ctest release --label-regex quick
 }
 
-# test_api manual|others NUMBER COUNT
 test_api() {
   build release
   build_interpreter
-  run_either release 'quick|slow|systemd|repeat' "$@"
+  run_ctest release --label-exclude 'quick|slow|systemd|repeat'
 }
 
-# test_slowly manual|others NUMBER COUNT
 test_slowly() {
   build release
   VCP_TESTS_SHARED_DIR=$(mktemp -d) && export VCP_TESTS_SHARED_DIR
   trap 'rm -rf "$VCP_TESTS_SHARED_DIR"' EXIT
-  run_either release systemd "$@" --label-regex slow
+  run_ctest release --label-regex slow
 }
 
 test_repeats() {
@@ -171,11 +142,10 @@ test_repeats() {
   run_ctest release --label-regex repeat
 }
 
-# test_costly FOLDER [OPTION_OF_GREP...]
 test_costly() {
   local files
   build release
-  mapfile -t files < <(grep -rlF --include 'test_*.py' mark.costly "$@" | sort)
+  mapfile -t files < <(grep -rlF --include 'test_*.py' mark.costly tests/e2e | sort)
   "$python" -m pytest -q -m costly "${files[@]}" --bin-dir "$root/build/release/bin"
 }
 
@@ -203,37 +173,28 @@ count_instructions() {
   "$python" bench/load/instructions.py --bin-dir "$root/build/release/bin" --check
 }
 
+test_under_load() {
+  build release vcpd vcp vcp-node vcp-load examples
+  "$python" -B bench/load/gate.py --bin-dir "$root/build/release/bin" --reports "$results"
+}
+
 # --- Other builds
 
-# sanitized_units PRESET TARGET LABEL NUMBER COUNT
-sanitized_units() {
-  build "$1" "$2"
-  sanitized run_share "$1" "$4" "$5" --label-regex "$3"
+# sanitized_tests PRESET LABEL TARGET...
+sanitized_tests() {
+  build "$1" "${@:3}"
+  sanitized run_ctest "$1" --label-regex "$2"
 }
 
-# sanitized_lifetimes PRESET
-sanitized_lifetimes() {
-  build "$1" vcpd vcp vcp-node
-  sanitized run_ctest "$1" --label-regex lifetimes
-}
-
-# sanitized_api PRESET manual|others NUMBER COUNT
+# sanitized_api PRESET
 sanitized_api() {
   build "$1" vcpd vcp vcp-node vcp-load examples log_sample
   build_interpreter
-  sanitized run_either "$1" 'slow|durability|systemd|repeat' "${@:2}" --label-regex api
+  sanitized run_ctest "$1" --label-regex api --label-exclude 'slow|durability|systemd|repeat'
 }
 
-build_pgo() {
-  build_once pgo.build build/pgo/bin/vcpd scripts/build-pgo
-}
-
-# test_pgo manual|others NUMBER COUNT
-test_pgo() {
-  build_pgo
-  build pgo log_sample
-  build_interpreter
-  run_either pgo 'slow|systemd' "$@" --label-regex api
+run_fuzzers() {
+  scripts/fuzz --seconds "$fuzz_seconds"
 }
 
 build_plainly() {
@@ -267,8 +228,13 @@ test_conda_build() {
   "$python" bench/load/smoke.py --bin-dir "$root/build/$1/bin"
 }
 
+# Builds the release, unless build/dist is newer than every source.
 build_release() {
-  build_once release.build build/dist/SHA256SUMS scripts/release
+  local file
+  while read -r file; do
+    [ ! "$file" -nt build/dist/SHA256SUMS ] || break
+  done < <(sources)
+  [ -z "$file" ] || scripts/release
 }
 
 test_release() {
@@ -339,10 +305,10 @@ test_package() {
 }
 
 test_scientific_objects() {
-  local native
+  local client
   build release vcpd vcp vcp-node
-  native=$(from_interpreters native_science)
-  OMP_NUM_THREADS=1 run_pytest "$native" "$@"
+  client=$(from_interpreters science_client)
+  OMP_NUM_THREADS=1 run_pytest "$client" "$@"
 }
 
 check_inference() {
@@ -382,22 +348,4 @@ compare_proofs() {
     say "  $peer"
     tests/lib/zk/peers/run "$root/build/release" "$peer" 20
   done
-}
-
-compare_calls() {
-  local peers interpreter
-  if ! unshare --map-root-user --net --pid --fork --mount-proc true; then
-    echo 'Skipped: Dask and Ray: no namespaces'
-    return
-  fi
-  peers=$(environment_with call-peers "$root/bench/peers/calls.txt")
-  build release vcpd vcp-node
-  interpreter=$(from_interpreters python_interpreter)
-  "$peers/bin/python" -B "$root/bench/peers/calls.py" --python "$interpreter"
-}
-
-# compare_speed SCRIPT
-compare_speed() {
-  build release vcpd vcp vcp-node
-  "$python" -B "$1" --bin-dir "$root/build/release/bin"
 }
