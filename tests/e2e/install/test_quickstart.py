@@ -38,13 +38,15 @@ def quickstart(programs: Programs, tmp_path: Path) -> Quickstart:
     """Runs the script in a checkout that is built already. Each keyword replaces a tool."""
     checkout, tools = tmp_path / "a checkout", tmp_path / "tools"
     shutil.copytree(ROOT / "scripts", checkout / "scripts")
-    shutil.copy(ROOT / "LICENSE", checkout)
+    for name in ("LICENSE", ".python-version"):
+        shutil.copy(ROOT / name, checkout)
     (checkout / "build/release").mkdir(parents=True)
     for name in ("bin", "examples"):
         (checkout / "build/release" / name).symlink_to(programs.bin_dir.parent / name)
     tools.mkdir()
     usual = {"cmake": "echo cmake version 4.4", "ninja": "echo a compiler speaks", "id": "echo 0"}
     variables = {"PATH": f"{tools}:{os.environ['PATH']}", "HOME": str(tmp_path),
+                 "XDG_DATA_HOME": str(tmp_path),
                  "VCP_TOKEN": "of-another-mesh", "http_proxy": "http://127.0.0.1:1"}
 
     def start(*options: str | Path, **scripts: str) -> subprocess.CompletedProcess[str]:
@@ -121,9 +123,10 @@ def test_it_installs_what_another_system_offers(quickstart: Quickstart, tmp_path
     assert "librocksdb-dev" in asked and "ccache" not in asked
 
 
-def test_it_names_the_tools_that_are_too_old(quickstart: Quickstart, tmp_path: Path) -> None:
-    done = quickstart(**{"cmake": "echo cmake version 3.25.1", "c++": "echo 'c++ (Debian) 12.2.0'"})
-    assert done.returncode == 1 and ":\n  GCC 16\n  CMake 4.4\n" in done.stderr
+def test_it_replaces_a_tool_that_is_too_old(quickstart: Quickstart, tmp_path: Path) -> None:
+    done = quickstart(cmake="echo cmake version 3.25.1", micromamba="echo no network >&2; exit 1")
+    assert done.returncode == 1 and "no network\n" in done.stderr
+    assert "could not install cmake=4.4" in done.stderr and "GCC" not in done.stdout
     assert not (tmp_path / "apt.log").exists()
 
 

@@ -49,7 +49,7 @@ def bare(tmp_path: Path) -> dict[str, str]:
 def test_without_micromamba_it_names_what_is_missing(bare: dict[str, str]) -> None:
     done = run(SCRIPT, env=bare)
     assert done.returncode == 1
-    for words in ("gcc 16", "cmake 4.4", "python 3.15", "Install micromamba"):
+    for words in ("GCC 16", "CMake 4.4", "Python 3.15", "Install micromamba"):
         assert words in done.stderr
 
 
