@@ -3,7 +3,7 @@
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
   set(AmbientVCP_FOUND FALSE)
-  set(AmbientVCP_NOT_FOUND_MESSAGE "AmbientVCP needs GCC 16 or newer; the variable CXX chooses a compiler")
+  set(AmbientVCP_NOT_FOUND_MESSAGE "AmbientVCP needs GCC 16; name it in CXX, and configure with --fresh")
   return()
 endif()
 

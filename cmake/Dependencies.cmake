@@ -46,8 +46,10 @@ if(NOT VCP_HAS_COMPILER) # Only a success is remembered.
                              #endif
                              int main() { return *std::expected<int, int>(0); }" VCP_HAS_COMPILER)
 endif()
-_vcp_need(VCP_HAS_COMPILER "GCC ${_oldest_gcc}, or a clang with its C++ library (the variable CXX chooses a \
-compiler, and scripts/install-toolchains installs GCC)")
+string(CONCAT _compiler "GCC ${_oldest_gcc}, or a clang with its C++ library, instead of ${CMAKE_CXX_COMPILER} "
+       "(scripts/install-toolchains installs GCC, and the variable CXX chooses a compiler; "
+       "then configure with --fresh)")
+_vcp_need(VCP_HAS_COMPILER "${_compiler}")
 
 set(Boost_USE_STATIC_LIBS OFF)
 find_package(Threads REQUIRED)

@@ -84,6 +84,7 @@ else()
   if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # The programs must also start on a Debian whose C++ library is older than this compiler's.
     add_link_options($<$<LINK_LANGUAGE:CXX>:-static-libstdc++>)
+    string(APPEND CMAKE_CXX_STANDARD_LIBRARIES " -lgcc") # std::format needs more than an old libgcc_s has.
   endif()
   if(NOT CMAKE_CXX_FLAGS MATCHES "_FORTIFY_SOURCE") # Distributions choose their own level.
     add_compile_options(

@@ -69,4 +69,17 @@ def test_its_gcc_finds_debians_libraries_and_its_programs_need_nothing_of_it(
         assert succeed(program) == "GCC 16\n"
         needs = succeed("readelf", "--dynamic", program)
         assert "toolchains" not in needs and "libstdc++" not in needs
+        assert "GCC_13" not in succeed("readelf", "--version-info", program)  # Debian 12 lacks it.
     shutil.rmtree(tmp_path / "data")  # pytest would keep these gigabytes.
+
+
+@pytest.mark.parametrize(("micromamba", "said"), [
+    ("echo the solver objects; exit 1", "the solver objects"),
+    ("exit 0", "CMake 4.4 does not work")])
+def test_a_failed_installation_says_why(
+    bare: dict[str, str], tmp_path: Path, micromamba: str, said: str
+) -> None:
+    (tmp_path / "old/micromamba").write_text(f"#!/bin/sh\n{micromamba}\n")
+    (tmp_path / "old/micromamba").chmod(0o755)
+    done = run(SCRIPT, env=bare | {"CXX": "my-compiler"})
+    assert done.returncode == 1 and said in done.stderr
