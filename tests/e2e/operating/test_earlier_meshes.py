@@ -21,6 +21,7 @@ from harness.fakes.clock import ShiftedClock
 from harness.programs import Daemon
 from harness.rest import Client
 from harness.stores import losses
+from harness.wait import eventually
 
 ARCHIVES = sorted((Path(__file__).parents[1] / "stores/meshes").glob("*.tar.xz"))
 
@@ -60,6 +61,13 @@ class Mesh:
             "receipts", *arguments, "--key", self.saved["log"]["keys"].split()[0], cwd=self.place)
         assert done.returncode == 0, done
 
+    def finish_checks(self) -> None:
+        """Waits for the stored checks, which go on by themselves, and whose ends were recorded."""
+        ended = [request for request in self.saved["requests"] if request["path"].endswith("/check")
+                 and request["response"].get("body", {}).get("status") == "finished"]
+        eventually(lambda: all(self.repeat(it)["body"]["status"] == "finished" for it in ended),
+                   "the end of the checks")
+
     def repeat(self, request: dict[str, Any]) -> dict[str, Any]:
         """Sends a stored request again, and returns the response in the stored form."""
         client = self.client(request["by"])
@@ -79,6 +87,7 @@ def mesh(request: pytest.FixtureRequest, tmp_path: Path, start_daemon: Any) -> M
 def test_every_response_is_as_it_was(mesh: Mesh) -> None:
     volatile = JUDGEMENTS | CORRECTED.get(mesh.release, set())
     found: list[str] = []
+    mesh.finish_checks()
     for number, request in enumerate(mesh.saved["requests"], 1):
         found += losses(request["response"], mesh.repeat(request), request["path"], volatile)
         # A segment that its nodes handed back would fail a minute after the coordinator's start.
