@@ -40,7 +40,7 @@ add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,Clang>:-Wthread-safety>)
 # VCP_TRY uses __COUNTER__, which every compiler has.
 add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,Clang>:-Wno-c2y-extensions>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # GCC 12 takes the frames of Asio's coroutines for mismatched, and the storage of a std::expected
+  # GCC can take the frames of Asio's coroutines for mismatched, and the storage of a std::expected
   # for uninitialised.
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-mismatched-new-delete>
                       -Wno-maybe-uninitialized)

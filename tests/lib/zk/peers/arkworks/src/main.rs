@@ -6,16 +6,16 @@
 //!   peer cases COUNT     prints cases, one JSON object a line (see ../README.md)
 
 use ark_bn254::{Bn254, Fq, Fq2, Fr, G1Affine, G1Projective, G2Affine, G2Projective};
-use ark_ec::{pairing::Pairing, AffineRepr, CurveGroup, PrimeGroup};
+use ark_ec::{AffineRepr, CurveGroup, PrimeGroup, pairing::Pairing};
 use ark_ff::{AdditiveGroup, BigInteger, Field, PrimeField, UniformRand, Zero};
 use ark_groth16::{Groth16, Proof, ProvingKey};
 use ark_relations::gr1cs::{ConstraintSynthesizer, ConstraintSystemRef, SynthesisError, Variable};
 use ark_relations::lc;
 use ark_serialize::{CanonicalDeserialize, CanonicalSerialize};
 use ark_snark::SNARK;
-use ark_std::rand::{rngs::StdRng, Rng, RngCore, SeedableRng};
-use base64::{engine::general_purpose::STANDARD, Engine};
-use serde_json::{json, Value};
+use ark_std::rand::{Rng, RngCore, SeedableRng, rngs::StdRng};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use serde_json::{Value, json};
 
 /// Knowledge of x with x³ + x + 5 = y.
 #[derive(Clone)]
@@ -119,8 +119,8 @@ fn print(case: Value) {
 
 fn print_verification(key: &ProvingKey<Bn254>, rng: &mut StdRng) {
     let (proof, y) = prove(key, rng);
-    let signal = if rng.gen() { y } else { scalar(rng) };
-    let in_full_form: bool = rng.gen();
+    let signal = if rng.r#gen() { y } else { scalar(rng) };
+    let in_full_form: bool = rng.r#gen();
     let encode =
         |small: Vec<u8>, large: Vec<u8>| STANDARD.encode(if in_full_form { large } else { small });
     print(json!({
@@ -168,7 +168,7 @@ fn print_groups(rng: &mut StdRng) {
 fn print_subgroup(rng: &mut StdRng) {
     let point = loop {
         let x = Fq2::rand(rng);
-        if let Some(point) = G2Affine::get_point_from_x_unchecked(x, rng.gen()) {
+        if let Some(point) = G2Affine::get_point_from_x_unchecked(x, rng.r#gen()) {
             break point;
         }
     };
@@ -180,7 +180,7 @@ fn print_subgroup(rng: &mut StdRng) {
 fn print_pairing(rng: &mut StdRng) {
     let (a, b, k) = (g1(rng), g2(rng), Fr::rand(rng));
     let c = (-(a * k)).into_affine();
-    let d = if rng.gen() {
+    let d = if rng.r#gen() {
         g2(rng)
     } else {
         (b * k.inverse().unwrap()).into_affine()
