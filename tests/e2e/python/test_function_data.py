@@ -20,7 +20,7 @@ from ambient_vcp.functions.definition import Definition
 from ambient_vcp.functions.layer import Terms
 from ambient_vcp.functions.results import decode_result
 from ambient_vcp.functions.riders.stored import read_array, read_value
-from harness.calls.frames import assert_same, example_frames, native_packages
+from harness.calls.frames import assert_same, example_frames, native_packages, packages_of_nodes
 from harness.calls.modules import users_folder
 from harness.calls.native import call_natively
 from harness.calls.values import decode_damaged, encode
@@ -44,7 +44,8 @@ def pd(site):
 
 @pytest.fixture
 def call(site, tmp_path):
-    return lambda *args, **keywords: call_natively(tmp_path, *args, path=[site], **keywords)
+    path = [packages_of_nodes()]
+    return lambda *args, **keywords: call_natively(tmp_path, *args, path=path, **keywords)
 
 
 @pytest.fixture

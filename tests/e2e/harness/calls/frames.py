@@ -7,22 +7,32 @@ from contextlib import contextmanager
 
 import pytest
 
-from harness.tools.packages import CACHE, installed
+from harness.tools.interpreters import NUMPY
+from harness.tools.packages import CACHE, installed, python314
 
-PACKAGES = ["numpy==2.6.0", "pandas==3.1.2", "python-dateutil==4.0.0", "pytz==2026.6",
-            "ipython==9.19.1"]
+PANDAS = ["pandas==3.1.2", "python-dateutil==4.0.0", "pytz==2026.6"]
 
 
 @contextmanager
 def native_packages():
-    """Makes PACKAGES importable, and yields their folder."""
-    place = CACHE / "function-data"
-    installed(place, PACKAGES, [sys.executable, "-m", "venv", "venv"],
-              [place / "venv/bin/pip", "install", "--quiet", "--no-compile", *PACKAGES])
-    [folder] = place.glob("venv/lib/*/site-packages")
+    """Makes numpy, pandas and IPython importable, and yields their folder."""
+    folder = _install("function-data", sys.executable, ["numpy==2.6.0", *PANDAS, "ipython==9.19.1"])
     with pytest.MonkeyPatch.context() as patch:
         patch.syspath_prepend(folder)
         yield folder
+
+
+def packages_of_nodes():
+    """Returns a folder with the interpreters' numpy and pandas, for `call_natively`."""
+    return _install("function-data-of-nodes", python314(), [NUMPY, *PANDAS])
+
+
+def _install(name, python, wanted):
+    place = CACHE / name
+    installed(place, wanted, [python, "-m", "venv", "venv"],
+              [place / "venv/bin/pip", "install", "--quiet", "--no-compile", *wanted])
+    [folder] = place.glob("venv/lib/python3.??/site-packages")
+    return folder
 
 
 def example_frames(np, pd):
