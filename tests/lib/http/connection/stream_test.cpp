@@ -27,45 +27,45 @@ Async<void> throw_at_once(Exchange& /*exchange*/) {
 
 Async<void> throw_later(Exchange& exchange) {
   Response head;
-  co_await exchange.start(std::move(head), std::nullopt);
-  co_await exchange.write("half");
+  (void)co_await exchange.start(std::move(head), std::nullopt);
+  (void)co_await exchange.write("half");
   throw std::runtime_error("on purpose");
 }
 
 Async<void> respond_conflict(Exchange& exchange) {
   const Error error{.code = Code::conflict, .message = "not now"};
   Response response = problem(error);
-  co_await exchange.respond(std::move(response));
+  (void)co_await exchange.respond(std::move(response));
 }
 
 Async<void> write_with_length(Exchange& exchange) {
   Response head{.content_type = "text/plain"};
-  co_await exchange.start(std::move(head), 10);
-  co_await exchange.write("01234");
-  co_await exchange.write("56789");
+  (void)co_await exchange.start(std::move(head), 10);
+  (void)co_await exchange.write("01234");
+  (void)co_await exchange.write("56789");
 }
 
 Async<void> write_too_little(Exchange& exchange) {
   Response head;
-  co_await exchange.start(std::move(head), 10);
-  co_await exchange.write("01234");
+  (void)co_await exchange.start(std::move(head), 10);
+  (void)co_await exchange.write("01234");
 }
 
 Async<void> write_parts(Exchange& exchange) {
   Response head{.content_type = "text/plain"};
-  co_await exchange.start(std::move(head), std::nullopt);
-  co_await exchange.write("one ");
-  co_await exchange.write("");
+  (void)co_await exchange.start(std::move(head), std::nullopt);
+  (void)co_await exchange.write("one ");
+  (void)co_await exchange.write("");
   const std::string large(150'000, 'x');
-  co_await exchange.write(large);
+  (void)co_await exchange.write(large);
 }
 
 Async<void> wait_for_closing(Exchange& exchange) {
   Response head{.content_type = "text/event-stream"};
-  co_await exchange.start(std::move(head), std::nullopt);
-  co_await exchange.write("first\n");
+  (void)co_await exchange.start(std::move(head), std::nullopt);
+  (void)co_await exchange.write("first\n");
   co_await exchange.closing();
-  co_await exchange.write("last\n");
+  (void)co_await exchange.write("last\n");
 }
 
 Async<void> count_body(Exchange& exchange) {
@@ -76,7 +76,7 @@ Async<void> count_body(Exchange& exchange) {
     bytes += part->size();
   }
   Response response{.body = std::to_string(bytes)};
-  co_await exchange.respond(std::move(response));
+  (void)co_await exchange.respond(std::move(response));
 }
 
 /// Reads to the end, counts into `read`, and wakes nobody: the other direction runs by itself.
@@ -95,11 +95,11 @@ Async<void> read_while_writing(Exchange& exchange) {
   const auto executor = co_await asio::this_coro::executor;
   asio::co_spawn(executor, read_all(exchange, read, done), asio::detached);
   Response head;
-  co_await exchange.start(std::move(head), std::nullopt);
+  (void)co_await exchange.start(std::move(head), std::nullopt);
   const std::string line(1000, 'w');
-  while (!done) co_await exchange.write(line);
+  while (!done) (void)co_await exchange.write(line);
   const std::string total = std::to_string(read);
-  co_await exchange.write(total);
+  (void)co_await exchange.write(total);
 }
 
 TEST(Stream, WithoutAnAnswerIs500) {
