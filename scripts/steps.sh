@@ -10,10 +10,10 @@
 
 plain_steps=(build quick)
 ci_steps=(sources site build quick api package instructions load tidy)
-deep_steps=(asan tsan slow compile fuzz inference vcp-build costly repeats cmake suites browsers peers
-  buckets surviving clusters conda release asan-api tsan-api)
-component_steps=(wheels science scipy toolchain programs tools comparisons libraries workflows models
-  learning)
+deep_steps=(asan tsan slow compile fuzz inference costly repeats cmake suites browsers peers buckets
+  surviving clusters conda release asan-api tsan-api)
+component_steps=(wheels science scipy vcp-build toolchain programs tools comparisons libraries workflows
+  models learning)
 
 mesh_programs='vcpd vcp vcp-node'
 
@@ -32,19 +32,19 @@ step quick "Unit tests, the simulation, and each feature's main path"
 part - 3 test_quickly
 
 step api 'Most other black-box tests'
-part - 14 test_api
+part - 18 test_api
 
 step package 'Packages and systemd'
 part - 6 test_packages
 
 step instructions 'The instruction count'
-part - 2 count_instructions
+part - 1 count_instructions
 
 step load 'A run of vcp-load'
 part - 1 test_under_load
 
 step tidy 'clang-tidy'
-part - 3 check_tidy
+part - 1 check_tidy
 
 # --- The deep list
 
@@ -71,15 +71,6 @@ part - 11 run_fuzzers
 step inference 'The inference program'
 part units 3 check_inference
 part tiny 4 test_models 'vcp tab_core' models/{tiny,tiny/{inputs,numbers,recordings}}_suite.py
-
-step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
-generated=(toolchain/{driver,headers,libc,linking,openmp,order,pointers,processor,torture,vectors}_suite.py)
-threaded=(toolchain/threads/{pausing,waiting}_suite.py)
-part projects 2 test_toolchain vcp toolchain/build_suite.py
-part recipes 2 test_toolchain vcp toolchain/recipes_suite.py
-part comparisons 6 test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
-part threads 4 test_toolchain vcp "${threaded[@]}"
-part mesh 1 test_toolchain "$mesh_programs" toolchain/{exec,loading,seeking,sweep,threads/verification}_suite.py
 
 step costly 'The costliest cases of the slow tests'
 part - 12 test_costly
@@ -149,6 +140,15 @@ part objects 7 test_scientific_objects science/{damage,objects}_suite.py
 part estimators 8 test_scientific_objects science/mesh_suite.py
 shares 12 scipy 14 test_package scipy --part
 shares 4 sklearn 13 test_package sklearn --part
+
+step vcp-build 'vcp-build with tiny projects, compared with GCC and glibc'
+generated=(toolchain/{driver,headers,libc,linking,openmp,order,pointers,processor,torture,vectors}_suite.py)
+threaded=(toolchain/threads/{pausing,waiting}_suite.py)
+part projects 2 test_toolchain vcp toolchain/build_suite.py
+part recipes 2 test_toolchain vcp toolchain/recipes_suite.py
+part comparisons 6 test_toolchain vcp toolchain/tuning_suite.py "${generated[@]}"
+part threads 4 test_toolchain vcp "${threaded[@]}"
+part mesh 1 test_toolchain "$mesh_programs" toolchain/{exec,loading,seeking,sweep,threads/verification}_suite.py
 
 step toolchain 'C++ with exceptions, and Lua with setjmp'
 part - 3 test_files toolchain/toolchain_suite.py
