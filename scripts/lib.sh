@@ -71,6 +71,13 @@ container_engine() {
   return 1
 }
 
+# is_at_least VERSION COMMAND...: whether the command prints this version or a later one.
+is_at_least() {
+  local version
+  version=$("${@:2}" 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | sed -n 1p) &&
+    printf '%s\n' "$1" "$version" | sort --version-sort --check=quiet
+}
+
 # is_debian CODENAMES: whether this is one of these releases, which "|" separates.
 is_debian() {
   grep -qsxE "VERSION_CODENAME=($1)" /etc/os-release

@@ -35,7 +35,7 @@ async def send_listening(request: httpx.Request, trust: ssl.SSLContext) -> httpx
     try:
         connecting = asyncio.open_connection(url.host, url.port or (443 if tls else 80), ssl=tls)
         reader, writer = await asyncio.wait_for(connecting, SILENCE_SECONDS)
-    except (TimeoutError, OSError) as error:
+    except OSError as error:
         raise httpx.ConnectError(str(error)) from error
     sending = asyncio.ensure_future(_send(request, writer))
     receiving = asyncio.ensure_future(_receive(reader))
